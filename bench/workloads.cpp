@@ -71,7 +71,24 @@ std::vector<Workload> all_workloads() {
         {"W10", monitoring_cost,
          "8 workers on the table of `rowq init`; every 100th job fails once. On: metrics that are "
          "scraped every second, heartbeats and error recording. The dashboard makes the queries of "
-         "its start page every 2 s, through its cache."}};
+         "its start page every 2 s, through its cache."},
+        {"F1",
+         fair_keys,
+         "fair() on the table of `rowq init --partition-key`. In F1 to F8, a relay adds 2 ms to each round trip, except on SQLite. In F1 to F4 there are 64 workers and a 20 ms handler.",
+         all_servers(),
+         {lease, row_lock}},
+        {"F2", fair_keys_beside_delayed_ones,
+         "fair() with 100 busy keys, beside 50,000 keys that have only delayed jobs."},
+        {"F3",
+         queue_limits,
+         "1,000 keys, and a concurrency limit of 1,000 or a rate of 100,000/s for the queue. Neither is reached.",
+         all_servers(),
+         {lease, row_lock}},
+        {"F4",
+         key_limits,
+         "1,000 keys, each with a concurrency limit of 5 or a rate of 100/s. Neither is reached.",
+         all_servers(),
+         {lease, row_lock}}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

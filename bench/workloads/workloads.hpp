@@ -1,4 +1,4 @@
-// The workloads W1 to W10. Each function measures one case in interleaved rounds and prints its rows
+// The workloads W1 to W10 and F1 to F10. Each function measures one case in interleaved rounds and prints its rows
 // of the report. workloads.cpp describes them.
 #pragma once
 
@@ -27,5 +27,10 @@ void network_delay(const WorkloadCase& run);      // W7, network_delay.cpp
 void slow_handlers(const WorkloadCase& run);      // W8, slow_handlers.cpp
 void finished_rows(const WorkloadCase& run);      // W9, backlog.cpp
 void monitoring_cost(const WorkloadCase& run);    // W10, monitoring.cpp
+
+void fair_keys(const WorkloadCase& run);                     // F1, features.cpp
+void fair_keys_beside_delayed_ones(const WorkloadCase& run); // F2, features.cpp
+void queue_limits(const WorkloadCase& run);                  // F3, features.cpp
+void key_limits(const WorkloadCase& run);                    // F4, features.cpp
 
 } // namespace rowq::bench

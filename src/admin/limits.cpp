@@ -1,8 +1,8 @@
 #include "admin/limits.hpp"
 
+#include "admission/limit_ledger.hpp"
+#include "admission/limit_usage.hpp"
 #include "base/value_conversions.hpp"
-#include "claim/limits/limit_ledger.hpp"
-#include "claim/limits/token_bucket.hpp"
 #include "control/limit_store.hpp"
 #include "control/shared_state.hpp"
 
@@ -73,17 +73,17 @@ void for_each_limit(db::Database& database, const Table& table, const Visit& vis
     const auto access = store.locate();
     if (access == control::TableAccess::missing) return;
     if (access == control::TableAccess::denied) store.require();
-    claim::LimitLedger ledger(
+    admission::LimitLedger ledger(
         database, store.statements(), database.lock_limits(default_lock_timeout));
     for (const auto& limit : limits_in_effect(database, table, store)) visit(limit, ledger);
 }
 
-std::optional<ReachedLimit> if_reached(const Limit& limit, const claim::LimitLedger::Row& row) {
+std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::LimitLedger::Row& row) {
     ReachedLimit reached{limit};
     if (limit.concurrency && row.usage.slots() >= *limit.concurrency)
         reached.slots_in_use = row.usage.slots();
     if (limit.rate) {
-        const claim::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
+        const admission::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
         if (bucket.tokens() == 0) reached.next_token = bucket.time_of(1);
     }
     if (!reached.slots_in_use && !reached.next_token) return std::nullopt;
@@ -112,11 +112,11 @@ bool remove_limit(
 
 std::vector<LimitStatus> list_limits(db::Database& database, const Table& table) {
     std::vector<LimitStatus> all;
-    for_each_limit(database, table, [&](const Limit& limit, claim::LimitLedger& ledger) {
+    for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
         LimitStatus status{limit};
         const auto rows = limit.per_key
                               ? ledger.read_keys(limit.queue)
-                              : std::vector{ledger.read(limit.queue, claim::queue_bucket)};
+                              : std::vector{ledger.read(admission::AccountId{limit.queue})};
         for (const auto& row : rows) {
             if (limit.concurrency) status.slots_in_use += row.usage.slots();
             if (if_reached(limit, row)) ++status.reached;
@@ -130,12 +130,12 @@ std::vector<ReachedLimit> reached_limits(
     db::Database& database, const Table& table, const std::string& queue,
     const std::optional<std::string>& partition_key) {
     std::vector<ReachedLimit> all;
-    for_each_limit(database, table, [&](const Limit& limit, claim::LimitLedger& ledger) {
+    for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
         if (limit.queue != queue || (limit.per_key && !partition_key)) return;
         const auto bucket = limit.per_key
-                                ? claim::key_bucket(database.kind(), partition_key.value())
-                                : claim::queue_bucket;
-        if (auto reached = if_reached(limit, ledger.read(queue, bucket)))
+                                ? admission::key_bucket(database.kind(), partition_key.value())
+                                : admission::queue_bucket;
+        if (auto reached = if_reached(limit, ledger.read(admission::AccountId{queue, bucket})))
             all.push_back(std::move(*reached));
     });
     return all;

@@ -264,8 +264,7 @@ void BrokerCore::stop_and_wait() {
         claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
     for (const auto& consumer : consumers_)
         consumer->wait_for_settlements(deadline + release_timeout);
-    for (const auto& consumer : consumers_)
-        consumer->return_limit_slots(deadline + release_timeout);
+    for (const auto& consumer : consumers_) consumer->admission().flush(deadline + release_timeout);
     if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
     router_->stop();
     notifier_->finish();

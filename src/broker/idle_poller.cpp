@@ -35,7 +35,7 @@ void refresh_statistics(db::Database& database, const Consumers& consumers) {
     std::set<std::string_view> seen;
     for (const auto& consumer : consumers) try {
             const auto& queue = consumer->queue();
-            if (!queue.has_backlog->exchange(false) || !seen.insert(queue.table.name()).second)
+            if (!consumer->admission().take_backlog() || !seen.insert(queue.table.name()).second)
                 continue;
             if (const auto analyze = queue.dialect.analyze_if_stale(queue.table))
                 query::run_in(database, {.lock = table_lock_timeout})(query::bind(*analyze, {}));
@@ -130,7 +130,6 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
     try {
         auto inputs = queue.inputs();
         inputs.ids = queue.dialect.list_of(names);
-        inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
         const auto results = claim::retry_on_schema_change(queue, [&] {
             const std::array calls{query::bind(queue.plan.inspection.due_queues, inputs)};
             return queue.gate->run(

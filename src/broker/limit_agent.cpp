@@ -1,5 +1,6 @@
 #include "broker/limit_agent.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace rowq::detail::broker {
@@ -47,13 +48,16 @@ void LimitAgent::apply(std::span<const Limit> limits) {
     problem_.reset();
     for (auto* consumer : consumers_) {
         const auto& queue = consumer->queue();
-        const auto selected = claim::select_limits(queue, limits, [&](const std::string& name) {
+        const auto selected = admission::select_limits(queue, limits, [&](const std::string& name) {
             return same_queue_(consumer->config().queue, name);
         });
-        if (!selected.problem.empty())
+        if (selected.stop_all())
             problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
         if (!consumer->set_limits(selected, store_.statements())) continue;
-        if (!selected.per_key || queue.table.fair()) continue; // that warns at startup
+        if (!selected.closed_queues.empty())
+            consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
+        if (std::ranges::none_of(selected.all, &Limit::per_key) || !queue.key_plans) continue;
+        if (queue.table.fair()) continue; // that warns at startup
         if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
             consumer->reporter().warn(advice);
     }

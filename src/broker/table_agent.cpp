@@ -96,9 +96,10 @@ void TableAgent::apply(control::Directives directives) {
     for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
     for (auto* consumer : consumers_) {
         const auto& config = consumer->config();
-        consumer->set_paused(is_paused(config.queue, paused));
-        consumer->supervisor().hold_back(
-            cancelled, config.table.all_groups() ? paused : consume::JobSupervisor::Names());
+        consumer->set_paused(
+            is_paused(config.queue, paused),
+            config.table.all_groups() ? paused : consume::JobSupervisor::Names());
+        consumer->supervisor().hold_back(cancelled);
     }
     requests_ = std::move(directives.requests);
     has_directives_ = true;

@@ -7,10 +7,10 @@ namespace rowq::detail::claim {
 
 Candidates::Candidates(
     const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
-    const KeyFilter& key)
+    const Scope& scope)
     : scan_(scan),
       run_(std::move(run)),
-      inputs_(queue.inputs(key)),
+      inputs_(queue.inputs(scope)),
       position_(cursor ? std::move(*cursor) : Position{}),
       next_(cursor ? Next::after_cursor : Next::first_range) {
     inputs_.cursor = &position_;

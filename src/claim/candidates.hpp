@@ -12,10 +12,10 @@ namespace rowq::detail::claim {
 // are not read again.
 class Candidates {
 public:
-    // With a `key`, `scan` must come from the plan for that key.
+    // If `scope` has a key, `scan` must come from the plan for that key.
     Candidates(
         const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
-        const KeyFilter& key = {});
+        const Scope& scope);
 
     void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 

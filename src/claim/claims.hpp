@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -49,15 +50,19 @@ public:
     std::shared_ptr<Cancellation> signal = std::make_shared<Cancellation>();
 };
 
-class KeyQuota;
-
 struct ClaimRequest {
     std::size_t limit = 1;
     std::stop_token stop = {};
     int suspect_threshold = 0; // leases only; see PoisonPolicy::suspect_threshold(). 0: none
-    // These two need Queue::key_plans. Without them, `quota` is ignored and `key` must be empty.
-    KeyFilter key = {};        // claim only the jobs of this partition key
-    KeyQuota* quota = nullptr; // claim from the keys in turn, as many jobs as this allows for each
+    Scope scope = {};
+};
+
+// One partition key's part of a claim, and what came of it.
+struct KeyShare {
+    Value key;
+    std::size_t limit = 1;
+    std::size_t claimed = 0;
+    bool exhausted = false; // the key has no further job to give, or its claim failed
 };
 
 struct ClaimResult {
@@ -101,6 +106,11 @@ public:
     // Claims due jobs. Retries serialization failures and deadlocks. Throws Error.
     [[nodiscard]] virtual ClaimResult claim(const ClaimRequest& request) = 0;
 
+    // Claims the given number of jobs of each key, in place of `request.limit`, and returns them in
+    // the order of the shares. Shares may be left untried. Throws Error only if it has no job.
+    [[nodiscard]] virtual ClaimResult claim_keys(
+        const ClaimRequest& request, std::span<KeyShare> shares);
+
     // The maximum number of jobs that may be claimed before a worker is free. Strategies that
     // prefetch also settle asynchronously.
     [[nodiscard]] virtual std::size_t max_prefetch() const noexcept { return 0; }
@@ -119,7 +129,7 @@ public:
     // if no claim was made, as when the settlement failed or is still pending. Throws only errors
     // of the claim; the settlement's result always goes to its owner.
     [[nodiscard]] virtual std::optional<ClaimResult> settle_and_claim(
-        FinishedJob finished, std::stop_token stop);
+        FinishedJob finished, const ClaimRequest& request);
 
     // Returns a job to the queue immediately; in a row-lock batch, when the batch's transaction
     // ends. If `unstarted`, any attempt that the claim counted is refunded.
@@ -133,7 +143,7 @@ public:
 
     // Makes the jobs of crashed workers pending again, where that takes a statement. Each claim does
     // this too, so call it only before looking for due jobs in another way. Throws Error.
-    virtual void recover_expired_jobs() {}
+    virtual void recover_expired_jobs(const Scope&) {}
 
     // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}

@@ -140,7 +140,6 @@ Opened open_queue(
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
     queue.handler_takes_tx = request.writes;
-    queue.excluded_keys->set(dialect.list_of({}));
     queue.key_plans = std::move(key_plans);
     queue.key_weights = request.options.weights;
     queue.schema =

@@ -10,11 +10,9 @@
 #include <rowq/clock.hpp>
 #include <rowq/error.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -43,48 +41,25 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
-// A list parameter of a subscription's claims, encoded for the SQL dialect. Thread safe.
-class SharedList {
-public:
-    void set(std::string list) {
-        const std::lock_guard lock(mutex_);
-        list_ = std::move(list);
-    }
-    [[nodiscard]] std::string list() const {
-        const std::lock_guard lock(mutex_);
-        return list_;
-    }
-
-private:
-    mutable std::mutex mutex_;
-    std::string list_;
-};
-
-// The jobs that a subscription's claims currently leave out. Thread safe.
-class ClaimExclusions {
-public:
-    using Ids = std::shared_ptr<const query::ExcludedIds>; // null: none
-
-    void set(Ids ids) {
-        const std::lock_guard lock(mutex_);
-        any_ = ids != nullptr;
-        ids_ = std::move(ids);
-    }
-    [[nodiscard]] Ids get() const {
-        if (!any_) return nullptr;
-        const std::lock_guard lock(mutex_);
-        return ids_;
-    }
-
-private:
-    mutable std::mutex mutex_;
-    std::atomic<bool> any_ = false; // avoids the lock in the usual case
-    Ids ids_;
+// Which of a queue's due jobs one claim may take. The default is all of them, in bucket 0. Lists
+// are encoded by Dialect::list_of(), and an empty string stands for an empty list.
+struct Scope {
+    KeyFilter key = {}; // needs Queue::key_plans
+    Bucket bucket = 0;
+    std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
+    std::string excluded_keys = {};   // needs Table::excludes_keys()
+    std::string excluded_groups = {}; // needs Table::all_groups()
+    std::string chosen_ids = {};      // the only candidates, if Table::has_custom_claim()
+    // The earliest end of the subscription's own leases. A claim takes over only leases that ended
+    // earlier, so that it never claims a job that the subscription still holds.
+    Timestamp oldest_lease = Timestamp::max();
 };
 
 class SchemaTracker;
 class TopologyGuard;
 
+// Does not change after startup, and may be read on any thread. The gate, the schema tracker and the
+// topology guard synchronize themselves.
 struct Queue {
     db::Database& database;
     const sql::Dialect& dialect;
@@ -97,22 +72,6 @@ struct Queue {
     sql::QueuePlan plan;
     // Shared by all of the broker's subscriptions to this table.
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
-
-    // The partition keys that claims skip because the subscription already holds jobs for them.
-    std::shared_ptr<SharedList> excluded_keys = std::make_shared<SharedList>();
-    std::shared_ptr<SharedList> chosen_ids = std::make_shared<SharedList>(); // see CustomClaim
-    std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
-
-    // The earliest lease expiry among this subscription's unsettled jobs; written by its LeaseSet.
-    // Claims take over only leases that expired earlier, so we never reclaim a job we still hold.
-    std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
-        std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
-
-    // The bucket that claims read; written by BucketClaims. Settlements name their job's bucket.
-    std::shared_ptr<std::atomic<Bucket>> current_bucket = std::make_shared<std::atomic<Bucket>>();
-
-    // Set by a claim that found as many jobs as it asked for, and cleared by the IdlePoller.
-    std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
     bool handler_takes_tx = false;
@@ -146,18 +105,19 @@ struct Queue {
         return name.empty() ? table.name() : name;
     }
 
-    [[nodiscard]] Inputs inputs(const KeyFilter& key = {}) const {
+    [[nodiscard]] Inputs inputs(const Scope& scope = {}) const {
         Inputs inputs;
-        if (key) inputs.key = *key;
         inputs.queue = name;
         inputs.subscription_queue = name;
         inputs.now = clock.now();
-        inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
-        inputs.bucket = *current_bucket;
-        if (table.serializes_keys()) inputs.partition_keys = excluded_keys->list();
-        if (table.has_custom_claim()) inputs.chosen_ids = chosen_ids->list();
-        inputs.excluded = exclusions->get();
+        if (scope.key) inputs.key = *scope.key;
+        inputs.bucket = scope.bucket;
+        inputs.excluded = scope.excluded_jobs;
+        inputs.partition_keys = scope.excluded_keys;
+        inputs.held_groups = scope.excluded_groups;
+        inputs.chosen_ids = scope.chosen_ids;
+        inputs.oldest_lease = scope.oldest_lease;
         return inputs;
     }
 

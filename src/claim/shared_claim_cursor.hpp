@@ -23,18 +23,18 @@ public:
     // A claim in progress. Destroying it without a result records that it found nothing.
     class Scan {
     public:
-        Scan(SharedClaimCursor& cursor, ClaimCursor::Start start)
-            : cursor_(cursor), start_(std::move(start)) {}
-        // A claim of one key starts at that key's first job, and leaves the cursor as it is.
-        Scan(SharedClaimCursor& cursor, KeyFilter key)
-            : cursor_(cursor), key_(std::move(key)), recorded_(true) {}
+        Scan(SharedClaimCursor& cursor, const Scope& scope, ClaimCursor::Start start)
+            : cursor_(cursor),
+              scope_(scope),
+              start_(std::move(start)),
+              recorded_(scope.key.has_value()) {}
         ~Scan() { ended(); }
         Scan(const Scan&) = delete;
         Scan& operator=(const Scan&) = delete;
 
         // The position after which the claim starts. Empty: it starts at the head.
         [[nodiscard]] const Cursor& after() const noexcept { return start_.after; }
-        [[nodiscard]] const KeyFilter& key() const noexcept { return key_; }
+        [[nodiscard]] const Scope& scope() const noexcept { return scope_; }
         // Records that the claim reached the end of the queue.
         void ended() {
             if (std::exchange(recorded_, true)) return;
@@ -42,7 +42,7 @@ public:
         }
         [[nodiscard]] std::optional<Time> caught_up(Cursor last) {
             recorded_ = true;
-            if (cursor_.always_at_head_ || key_) return std::nullopt;
+            if (cursor_.always_at_head_ || scope_.key) return std::nullopt;
             return cursor_.with([&](ClaimCursor& s) {
                 return s.caught_up(start_, std::move(last), Time::clock::now());
             });
@@ -50,21 +50,22 @@ public:
         // Records the last row that the claim found, and when the scan reached it.
         void found(Position row, Time reached = Time::clock::now()) {
             recorded_ = true;
-            if (key_) return;
+            if (scope_.key) return;
             cursor_.with([&](ClaimCursor& s) { s.found(start_, std::move(row), reached); });
         }
 
     private:
         SharedClaimCursor& cursor_;
+        const Scope& scope_;
         ClaimCursor::Start start_;
-        KeyFilter key_;
-        bool recorded_ = false;
+        bool recorded_;
     };
 
-    [[nodiscard]] Scan begin(const KeyFilter& key = {}) {
-        if (key) return {*this, key};
-        if (always_at_head_) return {*this, ClaimCursor::Start{}};
-        return {*this, with([](ClaimCursor& s) { return s.begin(Time::clock::now()); })};
+    // `scope` must outlive the scan. A claim of one key starts at that key's first job, and leaves
+    // the cursor as it is.
+    [[nodiscard]] Scan begin(const Scope& scope) {
+        if (scope.key || always_at_head_) return {*this, scope, {}};
+        return {*this, scope, with([](ClaimCursor& s) { return s.begin(Time::clock::now()); })};
     }
     void request_rescan() {
         with([](ClaimCursor& s) { s.request_rescan(); });

@@ -89,8 +89,8 @@ Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause) {
 }
 
 std::vector<ClaimedRow> UnclaimableRows::claim(
-    const KeyFilter& key, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim) {
-    const auto& scan = scan_of(key);
+    const Scope& scope, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim) {
+    const auto& scan = scan_of(scope);
     const bool can_resume = scan && scan->after_cursor;
     try {
         auto rows = try_claim(cursor, n);
@@ -101,21 +101,21 @@ std::vector<ClaimedRow> UnclaimableRows::claim(
         if (queue_.table.fifo() || !is_rejected_update(queue_, error)) throw;
     }
     n = 1;
-    return can_resume ? claim_next(key, cursor, try_claim)
-                      : claim_next_by_exclusion(key, try_claim);
+    return can_resume ? claim_next(scope, cursor, try_claim)
+                      : claim_next_by_exclusion(scope, try_claim);
 }
 
 // For tables whose claims cannot start after a given row, such as those with nullable sort columns.
 std::vector<ClaimedRow> UnclaimableRows::claim_next_by_exclusion(
-    const KeyFilter& key, const TryClaim& try_claim) {
-    const auto& scan = scan_of(key).value();
+    const Scope& scope, const TryClaim& try_claim) {
+    const auto& scan = scan_of(scope).value();
     for (int rejected = 1;; ++rejected) {
         try {
             return try_claim(std::nullopt, 1);
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error) || rejected == max_rejected) throw;
             Candidates due(
-                queue_, scan, query::run_in(queue_.database, limits_), std::nullopt, key);
+                queue_, scan, query::run_in(queue_.database, limits_), std::nullopt, scope);
             due.exclude(skipped_);
             const auto head = due.next(1);
             if (head.rows() == 0) return {};
@@ -125,11 +125,11 @@ std::vector<ClaimedRow> UnclaimableRows::claim_next_by_exclusion(
 }
 
 std::vector<ClaimedRow> UnclaimableRows::claim_next(
-    const KeyFilter& key, Cursor cursor, const TryClaim& try_claim) {
-    const auto& scan = scan_of(key).value();
+    const Scope& scope, Cursor cursor, const TryClaim& try_claim) {
+    const auto& scan = scan_of(scope).value();
     const auto last = last_to_try();
     int rejected = 0;
-    Candidates due(queue_, scan, query::run_in(queue_.database, limits_), cursor, key);
+    Candidates due(queue_, scan, query::run_in(queue_.database, limits_), cursor, scope);
     for (;;) {
         const auto page = due.next(candidate_page_size);
         if (page.rows() == 0) return {};

@@ -36,7 +36,7 @@ public:
     // fail, or consecutive calls return nothing, sets `n` to 1 and tries rows one by one until one
     // is claimed. In a FIFO group, the row's error is thrown instead.
     [[nodiscard]] std::vector<ClaimedRow> claim(
-        const KeyFilter& key, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim);
+        const Scope& scope, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim);
 
     // The rows that `try_claim` must exclude.
     [[nodiscard]] const SkippedRows& skipped() const noexcept { return skipped_; }
@@ -52,11 +52,11 @@ private:
     };
 
     [[nodiscard]] std::vector<ClaimedRow> claim_next(
-        const KeyFilter& key, Cursor cursor, const TryClaim& try_claim);
+        const Scope& scope, Cursor cursor, const TryClaim& try_claim);
     [[nodiscard]] std::vector<ClaimedRow> claim_next_by_exclusion(
-        const KeyFilter& key, const TryClaim& try_claim);
-    [[nodiscard]] const std::optional<sql::CandidateScan>& scan_of(const KeyFilter& key) const {
-        return queue_.claim_plan<sql::LeasePlan>(key).candidates;
+        const Scope& scope, const TryClaim& try_claim);
+    [[nodiscard]] const std::optional<sql::CandidateScan>& scan_of(const Scope& scope) const {
+        return queue_.claim_plan<sql::LeasePlan>(scope.key).candidates;
     }
     [[nodiscard]] Time last_to_try() const;
     [[nodiscard]] std::vector<ClaimedRow> try_row(

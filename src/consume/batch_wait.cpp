@@ -5,15 +5,18 @@
 
 namespace rowq::detail::consume {
 
-claim::ClaimResult BatchWait::claim(claim::Claims& claims, const claim::ClaimRequest& request) {
-    if (!enabled()) return claims.claim(request);
-    if (const Time start = poll_start_time(request.limit); start > Time::clock::now()) {
-        claim::ClaimResult postponed;
+using admission::Admission;
+
+Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
+    if (!enabled()) return admission.claim(request);
+    if (const Time start = poll_start_time(admission.scope_of(request.exclusions), request.limit);
+        start > Time::clock::now()) {
+        Admission::Result postponed;
         if (start != Time::max()) postponed.rescan_at = start;
         postponed.blocked = !in_flight_.empty(); // a new job may reuse the id of a settled one
         return postponed;
     }
-    auto claimed = claims.claim(request);
+    auto claimed = admission.claim(request);
     for (const auto& job : claimed.rows) deadlines_.erase(job->content.id);
     // The remaining jobs are unavailable. If they stayed overdue, no later batch would wait.
     if (!claimed.full && !claimed.rescan_at) deadlines_.clear();
@@ -21,10 +24,10 @@ claim::ClaimResult BatchWait::claim(claim::Claims& claims, const claim::ClaimReq
 }
 
 // Returns when the next batch should start, or Time::max() if no job is due.
-BatchWait::Time BatchWait::poll_start_time(std::size_t batch_size) {
+BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_t batch_size) {
     const auto& statement = queue_.plan.due_ids.value();
     const std::size_t limit = batch_size + in_flight_.size();
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(scope);
     inputs.limit = static_cast<std::int64_t>(limit);
     auto due = queue_.gate->run([&] {
         const std::array calls{query::bind(statement, inputs)};

@@ -1,7 +1,7 @@
 // Postpones claims until a batch is full or a job has waited long enough.
 #pragma once
 
-#include "claim/claims.hpp"
+#include "admission/admission.hpp"
 
 #include <chrono>
 #include <map>
@@ -25,13 +25,13 @@ public:
     void set_in_flight(std::set<Id> ids) noexcept { in_flight_ = std::move(ids); }
 
     // Claims jobs, unless the batch should wait. The result then says when to claim again.
-    [[nodiscard]] claim::ClaimResult claim(
-        claim::Claims& claims, const claim::ClaimRequest& request);
+    [[nodiscard]] admission::Admission::Result claim(
+        admission::Admission& admission, const admission::Admission::Request& request);
 
 private:
     using Time = std::chrono::steady_clock::time_point;
 
-    [[nodiscard]] Time poll_start_time(std::size_t batch_size);
+    [[nodiscard]] Time poll_start_time(const claim::Scope& scope, std::size_t batch_size);
 
     const claim::Queue& queue_;
     std::chrono::milliseconds max_wait_;

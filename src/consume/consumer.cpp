@@ -2,7 +2,6 @@
 #include "consume/consumer.hpp"
 
 #include "base/value_conversions.hpp"
-#include "claim/limits/limited_claims.hpp"
 
 #include <fmt/format.h>
 
@@ -20,7 +19,8 @@ namespace {
 constexpr auto min_shared_poll_interval = 500ms;
 
 SchedulerConfig scheduler_config(
-    const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims) {
+    const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
+    const admission::Terms& terms) {
     const auto& options = *config.options;
     const ClaimStrategy strategy = queue.table.strategy();
     return {
@@ -28,14 +28,12 @@ SchedulerConfig scheduler_config(
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
         .max_prefetch = claims.max_prefetch(),
-        .max_concurrent_claims =
-            claims.prefetches() || queue.plan.due_ids || queue.table.fair() ? 1 : options.workers,
+        .max_concurrent_claims = claims.prefetches() || queue.plan.due_ids ? 1 : options.workers,
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.serializes_keys(),
-        .fair = queue.table.fair(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         .drains = options.drain,
-        .shares_workers = options.worker_pool.has_value(),
+        .terms = terms,
         .poll_interval = options.poll_interval,
         .poison =
             {.max_attempts = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
@@ -63,17 +61,17 @@ Consumer::Consumer(
       claim_errors_(
           *queue_.gate, {.error = [this](const Error& error) { report_unless_stopping(error); },
                          .warning = [this](std::string_view text) { reporter_.warn(text); }}),
-      claims_(claim::limited_claims(
-          queue_, limiter_,
-          claim::make_claims(
-              queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks()))),
+      claims_(claim::make_claims(
+          queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
+      admission_(queue_, *claims_, runtime::Runtime(), pool != nullptr, claim_callbacks().error),
       delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(
           queue_, *config.options, delivery_history_, supervisor_, reporter_,
           shutdown_.get_token()),
       completer_(queue_, *config.options, *claims_, policy_, delivery_history_, reporter_, *this),
       pool_(std::move(pool)),
-      scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
+      scheduler_(
+          scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
       workers_(
           {.max_workers = config.options->workers,
            .polls_itself = config.options->drain || batch_wait_.enabled() ||
@@ -144,7 +142,7 @@ void Consumer::work() {
         if (auto* run = std::get_if<Scheduler::Run>(&action)) {
             run_task(lock, std::move(run->jobs));
             idle_since.reset();
-        } else if (const auto* claim = std::get_if<Scheduler::Claim>(&action)) {
+        } else if (auto* claim = std::get_if<Scheduler::Claim>(&action)) {
             prepare_claim(*claim, now);
             lock.unlock();
             auto reply = send_claim(*claim, nullptr);
@@ -185,26 +183,23 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
 }
 
-void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
+void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
     if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
-    const bool keyed = queue_.table.serializes_keys();
-    auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
-    if (delivery_history_.update_exclusions(now, keys)) claims_->wake("");
-    if (!keyed) return;
-    std::erase_if(keys, [](const Id& key) { return !is_text_id(std::get<std::string>(key)); });
-    queue_.excluded_keys->set(queue_.dialect.list_of(keys));
+    claim.exclusions.keys = scheduler_.jobs().partitions().keys();
+    if (delivery_history_.update_exclusions(now, claim.exclusions)) claims_->wake("");
 }
 
 // Claims jobs. If `settlement` is not null, sends it first, in the same round trip if possible.
 Consumer::ClaimReply Consumer::send_claim(
-    const Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
+    Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     const Time sent = Time::clock::now();
-    auto claimed =
-        settlement != nullptr
-            ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
-            : batch_wait_.claim(*claims_, {claim.limit, shutdown_.get_token(), threshold});
+    const admission::Admission::Request request{
+        claim.limit, shutdown_.get_token(), threshold, std::move(claim.exclusions), claim.max_wait};
+    auto claimed = settlement != nullptr
+                       ? admission_.settle_and_claim(std::move(*settlement), request)
+                       : batch_wait_.claim(admission_, request);
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     claim_errors_.claim_succeeded();
     Scheduler::ClaimResult result{
@@ -216,6 +211,11 @@ Consumer::ClaimReply Consumer::send_claim(
         result.bytes += size_in_bytes(held->content);
         result.jobs.push_back(
             std::make_shared<Job>(std::move(held), config_.table, completer_handle_));
+    }
+    for (auto& held : claimed->rejected) {
+        const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        if (claimed->evaded_scope) delivery_history_.delay(*job, 1s);
+        result.rejected.push_back(job);
     }
     if (!result.jobs.empty() && !shutdown_.stop_requested())
         reporter_.report(
@@ -233,10 +233,11 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
     auto* result = std::get_if<Scheduler::ClaimResult>(&reply);
     if (result == nullptr)
         return scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
-    const bool found_jobs = !result->jobs.empty();
+    const bool found_jobs = !result->jobs.empty() || !result->rejected.empty();
     scheduler_.claim_succeeded(claim, std::move(*result), now);
+    scheduler_.set_terms(admission_.terms(now));
     scheduler_.pacer().poll_by(delivery_history_.next_expiry());
-    workers_.keep_timer(scheduler_.limited() && scheduler_.rescan_pending());
+    workers_.keep_timer(admission_.limited() && scheduler_.rescan_pending());
     if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
 
     const bool idle = scheduler_.idle();
@@ -251,11 +252,9 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
 // (`idle`), also emits the idle event and checks whether a drain is complete.
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (idle) reporter_.report({.kind = Event::Kind::idle});
-    inspector_.report_invalid_ids_once();
-    blocked_groups_.check_if_due();
-    if (!idle || !config_.options->drain || !inspector_.is_empty()) return;
-    inspector_.report_all_invalid_ids();
-    blocked_groups_.check();
+    const auto scope = delivery_history_.scope();
+    inspector_.inspect(scope);
+    if (!idle || !config_.options->drain || !inspector_.is_drained(scope)) return;
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
     lock.unlock();
@@ -308,11 +307,11 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
         else
             context_.wake(queue_.dead_letter, "");
     }
-    if (committed && decision.outcome == dead_letter()) blocked_groups_.job_died(job.content);
+    if (committed && decision.outcome == dead_letter()) inspector_.job_died(job.content);
     Lock lock(mutex_);
     const Time now = Time::clock::now();
     // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
-    limiter_.finish(job.signal(), !decision.outcome && !job.ran() && !job.lost());
+    admission_.finish(job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost());
     scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
@@ -350,13 +349,17 @@ void Consumer::enable_adaptive_polling() {
     scheduler_.pacer().enable_adaptive_polling();
 }
 
-void Consumer::set_paused(bool paused) {
+void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {
     Lock lock(mutex_);
-    if (scheduler_.paused() == paused) return;
-    scheduler_.set_paused(paused);
+    const bool was_paused = admission_.paused();
+    if (!admission_.set_pauses(paused, groups)) return;
+    const Time now = Time::clock::now();
+    scheduler_.set_terms(admission_.terms(now));
     if (!paused) wake_locked("", false);
-    dispatch(Time::clock::now());
+    if (has_claimed_ || paused != was_paused)
+        dispatch(now); // or the broker may not have started yet
     unlock_and_release(lock);
+    if (paused == was_paused) return;
     if (paused)
         reporter_.report({.kind = Event::Kind::paused, .text = "paused until \"rowq resume\""});
     else
@@ -364,12 +367,12 @@ void Consumer::set_paused(bool paused) {
 }
 
 bool Consumer::set_limits(
-    const claim::SubscriptionLimits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
+    const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
     Lock lock(mutex_);
-    if (!limiter_.configure(limits, sql)) return false;
-    scheduler_.limits_changed(limits.any());
+    if (!admission_.set_limits(limits, sql)) return false;
+    scheduler_.set_terms(admission_.terms(Time::clock::now()));
     for (const auto& job : scheduler_.jobs().started())
-        limiter_.adopt(as_job(job).signal(), job->partition_key());
+        admission_.adopt(as_job(job).content, as_job(job).signal());
     if (has_claimed_) dispatch(Time::clock::now()); // or the broker may not have started yet
     unlock_and_release(lock);
     return true;
@@ -397,7 +400,7 @@ Consumer::Status Consumer::status() const {
         if (health.stuck == status.started.size() && health.stuck > 0)
             status.stuck_workers = scheduler_.busy_workers();
     }
-    health.paused = scheduler_.paused();
+    health.paused = admission_.paused();
     // A consumer that cannot claim now would keep an old error indefinitely.
     if (!health.paused && health.busy < health.workers) health.error = claim_errors_.current();
     return status;

@@ -1,10 +1,9 @@
 // Runs one subscription.
 #pragma once
 
+#include "admission/admission.hpp"
 #include "claim/claims.hpp"
-#include "claim/limits/limiter.hpp"
 #include "consume/batch_wait.hpp"
-#include "consume/blocked_groups.hpp"
 #include "consume/claim_errors.hpp"
 #include "consume/completer.hpp"
 #include "consume/queue_inspector.hpp"
@@ -63,10 +62,11 @@ public:
     void wake(std::string_view group = "");
     void enable_adaptive_polling();
     // Reports a change to the observer. Pausing releases the jobs that have not started.
-    void set_paused(bool paused);
+    // `groups` are the paused FIFO groups of a subscription to all of them.
+    void set_paused(bool paused, const admission::Admission::Names& groups = {});
     // Returns whether the limits have changed. That releases the jobs that have not started.
     bool set_limits(
-        const claim::SubscriptionLimits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
+        const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
 
     struct Status {
         SubscriptionHealth health;
@@ -78,6 +78,7 @@ public:
     };
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
+    [[nodiscard]] admission::Admission& admission() noexcept { return admission_; }
     [[nodiscard]] ActivityCounters& counters() noexcept { return counters_; }
 
     [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
@@ -108,7 +109,6 @@ public:
     std::size_t release_running(Time deadline); // returns how many jobs were released
     [[nodiscard]] bool wait_for_claims(Time deadline);
     void wait_for_settlements(Time deadline);
-    void return_limit_slots(Time deadline) { limiter_.flush(deadline); }
     // Waits until no thread uses this consumer any more, however long handlers take.
     void join();
 
@@ -121,9 +121,8 @@ private:
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();
     void run_task(Lock& lock, JobList jobs);
-    void prepare_claim(const Scheduler::Claim& claim, Time now); // needs the lock
-    [[nodiscard]] ClaimReply send_claim(
-        const Scheduler::Claim& claim, claim::FinishedJob* settlement);
+    void prepare_claim(Scheduler::Claim& claim, Time now); // needs the lock
+    [[nodiscard]] ClaimReply send_claim(Scheduler::Claim& claim, claim::FinishedJob* settlement);
     void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
     void inspect_queue(bool idle, WakeEpoch epoch);
     void report_unless_stopping(const Error& error) const;
@@ -147,10 +146,9 @@ private:
     Reporter reporter_{context_.observer, queue_, counters_};
     std::stop_source shutdown_;
     ClaimErrors claim_errors_;
-    claim::Limiter limiter_{queue_};
     std::unique_ptr<claim::Claims> claims_;
+    admission::Admission admission_;
     BatchWait batch_wait_{queue_, config_.options->batch_wait};
-    BlockedGroups blocked_groups_{queue_, reporter_};
     QueueInspector inspector_{queue_, reporter_};
     Executor executor_{config_.handler, context_.middleware, queue_, reporter_};
     JobSupervisor supervisor_{*config_.options, reporter_, [this] { return started_jobs(); }};

@@ -185,20 +185,25 @@ DeliveryHistory::History DeliveryHistory::take_history(const Job& job) {
         .min_attempt = backoff_.min_attempt(job.id(), job.fingerprint())};
 }
 
-bool DeliveryHistory::update_exclusions(Time now, std::vector<Id>& keys) {
+bool DeliveryHistory::update_exclusions(Time now, admission::Exclusions& exclusions) {
     if (!active_) return false;
     const std::lock_guard lock(mutex_);
     const bool some_expire = backoff_.next_expiry() <= now;
     if (backoff_.advance(now)) {
         const auto [all, skipped] = backoff_.exclusions();
         query::ExcludedIds lists{queue_.dialect.list_of(all), queue_.dialect.list_of(skipped), all};
-        queue_.exclusions->set(
-            all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
+        excluded_ = all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists));
     }
+    exclusions.jobs = excluded_;
     if (queue_.table.serializes_keys())
-        std::ranges::move(backoff_.delayed_keys(), std::back_inserter(keys));
+        std::ranges::move(backoff_.delayed_keys(), std::back_inserter(exclusions.keys));
     active_ = !backoff_.empty();
     return some_expire;
+}
+
+claim::Scope DeliveryHistory::scope() const {
+    const std::lock_guard lock(mutex_);
+    return {.excluded_jobs = excluded_};
 }
 
 DeliveryHistory::Time DeliveryHistory::next_expiry() const {

@@ -1,6 +1,7 @@
 // Remembers how deliveries ended, where that matters for the next delivery of the same job.
 #pragma once
 
+#include "admission/terms.hpp"
 #include "consume/attempt_counts.hpp"
 #include "consume/job.hpp"
 #include "consume/pending_outcomes.hpp"
@@ -52,9 +53,10 @@ public:
     // Call once per delivery, before it runs.
     [[nodiscard]] History take_history(const Job& job);
 
-    // Sets the jobs that the queue's claims leave out, and appends the partition keys that they
-    // must leave out. Returns whether an exclusion has ended.
-    [[nodiscard]] bool update_exclusions(Time now, std::vector<Id>& keys);
+    // Adds the jobs and partition keys that claims must leave out. Returns whether an exclusion has
+    // ended.
+    [[nodiscard]] bool update_exclusions(Time now, admission::Exclusions& exclusions);
+    [[nodiscard]] claim::Scope scope() const; // without the jobs of the last update
     [[nodiscard]] Time next_expiry() const;
     [[nodiscard]] bool has_delayed() const;
 
@@ -73,6 +75,7 @@ private:
     std::atomic<Time> last_pending_{Time{}}; // when a pending outcome was last added
     mutable std::mutex mutex_;
     RedeliveryBackoff backoff_;
+    std::shared_ptr<const query::ExcludedIds> excluded_;
     std::atomic<bool> active_ = false; // false: backoff_ is empty
 };
 

@@ -33,7 +33,8 @@ void JobIndex::set_state(ScheduledJob& job, DeliveryPhase state) noexcept {
     job.state_ = state;
 }
 
-void JobIndex::add(JobPtr job, Time now) {
+void JobIndex::add(JobPtr job, Time now, Time start_by) {
+    job->start_by_ = start_by;
     insert(job);
     if (!orders_keys_ || partitions_.add(job)) enqueue(only(std::move(job)), now);
 }
@@ -126,10 +127,11 @@ void JobIndex::release_waiting() {
     for (auto& job : partitions_.take_waiting()) release(std::move(job));
 }
 
-void JobIndex::release_stale(Time cutoff) {
+void JobIndex::release_stale(Time cutoff, Time now) {
     const auto lost = [](const Task& task) { return task.jobs.front()->lost(); };
-    release_tasks(
-        ready_, [&](const Task& task) { return task.ready_since < cutoff || lost(task); });
+    release_tasks(ready_, [&](const Task& task) {
+        return task.ready_since < cutoff || task.jobs.front()->start_by_ < now || lost(task);
+    });
     release_tasks(redeliveries_, lost);
 }
 

@@ -27,7 +27,8 @@ public:
     explicit JobIndex(bool orders_keys) : orders_keys_(orders_keys) {}
 
     // Pass each claimed job to add(), add_batch() or add_for_release(), in claim order.
-    void add(JobPtr job, Time now);
+    // A job that has not started at `start_by` is stale.
+    void add(JobPtr job, Time now, Time start_by = Time::max());
     void add_batch(JobList jobs, Time now);
     void add_for_release(JobPtr job);
 
@@ -42,8 +43,12 @@ public:
 
     // Marks all jobs that have not started for release; take_releases() then returns them.
     void release_waiting();
-    // Marks unstarted jobs for release if their claim is lost or they became ready before `cutoff`.
-    void release_stale(Time cutoff);
+    // Marks unstarted jobs for release if their claim is lost, they became ready before `cutoff`,
+    // or their time to start has passed.
+    void release_stale(Time cutoff, Time now);
+    [[nodiscard]] bool next_is_overdue(Time now) const noexcept {
+        return !ready_.empty() && ready_.front().jobs[0]->start_by_ < now;
+    }
     [[nodiscard]] bool has_releases() const noexcept { return !releases_.empty(); }
     [[nodiscard]] JobList take_releases() { return std::exchange(releases_, {}); }
 

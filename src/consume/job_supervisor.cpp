@@ -7,12 +7,11 @@
 namespace rowq::detail::consume {
 
 // The sets are stored before the jobs are listed, so a job that starts meanwhile sees them.
-void JobSupervisor::hold_back(const Names& cancelled_ids, const Names& paused_groups) {
+void JobSupervisor::hold_back(const Names& cancelled_ids) {
     {
         const std::lock_guard lock(mutex_);
         cancelled_ids_ = cancelled_ids;
-        paused_groups_ = paused_groups;
-        holds_any_ = !cancelled_ids.empty() || !paused_groups.empty();
+        holds_any_ = !cancelled_ids.empty();
     }
     if (cancelled_ids.empty()) return;
     for (const auto& started : started_jobs_()) {
@@ -28,8 +27,7 @@ void JobSupervisor::hold_back(const Names& cancelled_ids, const Names& paused_gr
 bool JobSupervisor::holds_back(const Job& job) const {
     if (!holds_any_) return false;
     const std::lock_guard lock(mutex_);
-    return cancelled_ids_.contains(rowq::to_string(job.id())) ||
-           paused_groups_.contains(job.content.queue);
+    return cancelled_ids_.contains(rowq::to_string(job.id()));
 }
 
 // A job that starts after this call cannot time out before `now + timeout`.

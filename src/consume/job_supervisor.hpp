@@ -26,9 +26,8 @@ public:
         std::function<JobList()> started_jobs)
         : options_(options), reporter_(reporter), started_jobs_(std::move(started_jobs)) {}
 
-    // Sets the jobs that must not start: those with these ids, and those in these FIFO groups.
-    // Also interrupts the started jobs with these ids.
-    void hold_back(const Names& cancelled_ids, const Names& paused_groups);
+    // Sets the jobs that must not start: those with these ids. Interrupts those that have started.
+    void hold_back(const Names& cancelled_ids);
     [[nodiscard]] bool holds_back(const Job& job) const;
 
     // Interrupts and reports the jobs that have timed out. Returns when to call again.
@@ -42,7 +41,6 @@ private:
     std::atomic<bool> holds_any_ = false; // avoids the lock in the usual case
     mutable std::mutex mutex_;
     Names cancelled_ids_;
-    Names paused_groups_;
 };
 
 } // namespace rowq::detail::consume

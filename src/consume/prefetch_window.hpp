@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 namespace rowq::detail::consume {
 
@@ -15,22 +16,22 @@ namespace rowq::detail::consume {
 // Not thread safe.
 class PrefetchWindow {
 public:
-    static constexpr std::chrono::nanoseconds horizon = std::chrono::milliseconds(100);
-    // Replaces `horizon` if partition keys take turns, since a new key waits for prefetched jobs.
-    static constexpr std::chrono::nanoseconds fair_horizon = std::chrono::milliseconds(2);
+    static constexpr std::chrono::microseconds horizon = std::chrono::milliseconds(100);
     static constexpr std::size_t max_jobs = 1'000;
     static constexpr std::size_t max_bytes = 16U << 20U;
     static constexpr std::size_t max_claim_bytes = 64U << 20U;
 
-    explicit PrefetchWindow(std::size_t workers, std::chrono::nanoseconds ahead = horizon) noexcept
-        : workers_(workers), horizon_(ahead) {}
+    explicit PrefetchWindow(std::size_t workers) noexcept : workers_(workers) {}
 
     void record_run(std::chrono::nanoseconds time) noexcept {
         samples_ = std::min(samples_ + 1, 8);
         mean_run_time_ += (time - mean_run_time_) / samples_;
         if (time < std::chrono::seconds(1)) was_reset_ = false;
-        const auto each = std::max<std::chrono::nanoseconds::rep>(mean_run_time_.count(), 1);
-        wanted_ = static_cast<std::size_t>(horizon_.count() / each) * workers_;
+        wanted_ = runs_in(horizon) * workers_;
+    }
+
+    void record_claim_time(std::chrono::nanoseconds time) noexcept {
+        claim_time_ += (time - claim_time_) / 4;
     }
 
     // `bytes` is the total size of the claimed rows. The row size estimate rises immediately, but
@@ -62,11 +63,28 @@ public:
 
     [[nodiscard]] std::size_t size() const noexcept { return std::min(wanted_, allowed_); }
 
+    // The smallest window that hides the time of a claim, within `max_wait`. A claim starts when half
+    // of the window is left, and that half must last the other workers until it returns. Handlers
+    // that take almost no time still get 2 ms of work, so that claims are not tiny.
+    [[nodiscard]] std::size_t minimal_size(std::chrono::nanoseconds max_wait) const noexcept {
+        const auto ahead = std::min(claim_time_ * 5 / 2, max_wait);
+        const auto least =
+            std::min<std::chrono::nanoseconds>(std::chrono::milliseconds(2), max_wait);
+        const auto others = static_cast<std::int64_t>(workers_ - 1);
+        const std::size_t wanted = std::max(runs_in(ahead * others), runs_in(least) * workers_);
+        return std::min(wanted, size());
+    }
+
 private:
     static constexpr std::size_t growth = 4;
 
+    [[nodiscard]] std::size_t runs_in(std::chrono::nanoseconds time) const noexcept {
+        return static_cast<std::size_t>(
+            time / std::max(mean_run_time_, std::chrono::nanoseconds(1)));
+    }
+
     std::size_t workers_;
-    std::chrono::nanoseconds horizon_;
+    std::chrono::nanoseconds claim_time_{0}; // an exponential moving average
     // The mean of the first eight samples, then an exponential moving average.
     std::chrono::nanoseconds mean_run_time_{0};
     int samples_ = 0;

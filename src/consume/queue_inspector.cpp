@@ -1,30 +1,36 @@
 #include "consume/queue_inspector.hpp"
 
+#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/schema_tracker.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <new>
+#include <utility>
 #include <vector>
 
 namespace rowq::detail::consume {
 
-bool QueueInspector::is_empty() const {
-    return claim::retry_on_schema_change(queue_, [&] {
-        return query::fetch(queue_.database, queue_.plan.inspection.unfinished, queue_.inputs())
-                   .rows() == 0;
+void QueueInspector::inspect(const claim::Scope& scope) {
+    if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(scope));
+    const Time now = Time::clock::now();
+    if (!queue_.plan.inspection.dead_heads || now < next_head_check_.load()) return;
+    next_head_check_ = now + std::chrono::seconds(10);
+    report_dead_heads(queue_.inputs(scope));
+}
+
+bool QueueInspector::is_drained(const claim::Scope& scope) {
+    auto inputs = queue_.inputs(scope);
+    const auto unfinished = claim::retry_on_schema_change(queue_, [&] {
+        return query::fetch(queue_.database, queue_.plan.inspection.unfinished, inputs);
     });
-}
-
-void QueueInspector::report_invalid_ids_once() {
-    if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs());
-}
-
-void QueueInspector::report_all_invalid_ids() {
-    auto inputs = queue_.inputs();
+    if (unfinished.rows() > 0) return false;
+    report_dead_heads(inputs);
     inputs.now = std::chrono::sys_days{std::chrono::year{9999} / 12 / 31};
     report_invalid_ids(inputs);
+    return true;
 }
 
 // Each result row holds the total count and one rowid, which is NULL in a table without rowids.
@@ -45,6 +51,40 @@ void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
     if (!rowids.empty()) text += fmt::format("; such as rowid {}", fmt::join(rowids, ", "));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .count = static_cast<std::size_t>(count), .text = text});
+}
+
+void QueueInspector::job_died(const Content& job) noexcept try {
+    if (!queue_.table.dead_head_blocks() || !queue_.dead_letter.empty()) return;
+    std::unique_lock lock(mutex_);
+    reported_heads_.insert(job.id);
+    lock.unlock();
+    warn_blocked(job.id, job.partition_key.value_or(job.queue));
+} catch (const std::bad_alloc&) {
+    return;
+}
+
+void QueueInspector::report_dead_heads(const query::Inputs& inputs) {
+    const auto& statement = queue_.plan.inspection.dead_heads;
+    if (!statement) return;
+    auto found = claim::retry_on_schema_change(
+        queue_, [&] { return query::fetch(queue_.database, *statement, inputs); });
+    std::vector<query::ClaimedRow> heads;
+    query::append_claimed(heads, *statement, std::move(found));
+    std::unique_lock lock(mutex_);
+    const auto known = std::exchange(reported_heads_, {});
+    for (const auto& head : heads) reported_heads_.insert(head.content.id);
+    lock.unlock();
+    for (const auto& head : heads) {
+        if (!known.contains(head.content.id)) warn_blocked(head.content.id, head.content.queue);
+    }
+}
+
+void QueueInspector::warn_blocked(const Id& head, const std::string& group) const {
+    const auto text = on_one_line(fmt::format(
+        "FIFO group \"{}\" is blocked by dead job {}, so its later jobs do not run: redrive or "
+        "delete that job, or use the order strict-skip-dead",
+        queue_.table.all_groups() ? group : queue_.name, rowq::to_string(head)));
+    reporter_.report({.kind = Event::Kind::warning, .job_id = &head, .text = text});
 }
 
 } // namespace rowq::detail::consume

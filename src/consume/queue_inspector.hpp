@@ -1,34 +1,48 @@
-// Queries that a subscription sends after a claim has found nothing.
+// Finds out why a claim has found nothing, and reports what an operator should know.
 #pragma once
 
 #include "claim/queue.hpp"
 #include "consume/reporter.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
+#include <mutex>
+#include <set>
 
 namespace rowq::detail::consume {
 
-// Thread safe. All members throw what the database throws.
+// Reports each finding once. SQLite can store ids that identify no row, and claims leave such rows
+// out. In strict order, a dead job blocks its FIFO group.
+//
+// Thread safe; never call it with a lock held. The queries throw what the database throws.
 class QueueInspector {
 public:
     QueueInspector(const claim::Queue& queue, const Reporter& reporter) noexcept
         : queue_(queue), reporter_(reporter) {}
 
-    // Whether no job is unfinished, counting delayed jobs and jobs in flight elsewhere.
-    [[nodiscard]] bool is_empty() const;
+    // Looks for due rows with invalid ids, and at most every ten seconds for blocked groups.
+    void inspect(const claim::Scope& scope);
+    // Whether no job is unfinished, counting delayed jobs and jobs in flight elsewhere. If so, reports
+    // all rows that remain for one of the two reasons.
+    [[nodiscard]] bool is_drained(const claim::Scope& scope);
 
-    // SQLite can store ids that identify no row, and claims leave such rows out. These report them:
-    // once for due rows, and again at the end of a drain if there are more.
-    void report_invalid_ids_once();
-    void report_all_invalid_ids();
+    // Call when this subscription has committed the outcome dead_letter().
+    void job_died(const Content& job) noexcept;
 
 private:
+    using Time = std::chrono::steady_clock::time_point;
+
     void report_invalid_ids(const query::Inputs& inputs);
+    void report_dead_heads(const query::Inputs& inputs);
+    void warn_blocked(const Id& head, const std::string& group) const;
 
     const claim::Queue& queue_;
     const Reporter& reporter_;
     std::atomic<std::int64_t> invalid_ids_reported_ = 0;
+    std::atomic<Time> next_head_check_ = Time::min();
+    std::mutex mutex_; // guards reported_heads_
+    std::set<Id> reported_heads_;
 };
 
 } // namespace rowq::detail::consume

@@ -50,6 +50,7 @@ private:
     bool lease_expired_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order
+    std::chrono::steady_clock::time_point start_by_ = std::chrono::steady_clock::time_point::max();
 };
 
 using JobPtr = std::shared_ptr<ScheduledJob>;

@@ -7,6 +7,8 @@ namespace rowq::detail::consume {
 
 namespace {
 
+using Prefetch = admission::Terms::Prefetch;
+
 // Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
 constexpr std::size_t max_settling = 2'000;
 
@@ -34,14 +36,14 @@ Scheduler::Scheduler(const SchedulerConfig& config, Time now)
     : config_(config),
       jobs_(config.has_partition_keys),
       pacer_(config.poll_interval, config.has_partition_keys ? 1 : config.max_concurrent_claims),
-      prefetch_(
-          config.workers, config.fair ? PrefetchWindow::fair_horizon : PrefetchWindow::horizon),
+      prefetch_(config.workers),
       poison_(config.poison, now),
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
 
 // Acts if next_start_time() or next_claim_time() has arrived; otherwise waits for the earlier one.
 Scheduler::Action Scheduler::next(Time now) {
+    if (jobs_.next_is_overdue(now)) release_stale(now);
     if (jobs_.has_releases()) return Release{jobs_.take_releases()};
     if (stopping_) return Exit{};
     const Time start_time = next_start_time();
@@ -77,7 +79,7 @@ Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
 // Claims sent together with a settlement (chained claims) do not count towards the limit on
 // concurrent claims, because the settlement may be stuck waiting for a lock.
 Scheduler::Time Scheduler::next_claim_time_if_granted(Time now) const noexcept {
-    if (stopping_ || paused_) return Time::max();
+    if (!is_open()) return Time::max();
     Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
     if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
@@ -108,14 +110,14 @@ std::size_t Scheduler::startable_tasks() const noexcept {
 
 // A queue that seems to have due jobs also wants slots while its next claim has to wait for the
 // current claim or settlement. Otherwise a less urgent queue would take them in the meantime.
-SlotUse Scheduler::slot_use(Time now) const noexcept {
+admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
     const bool claiming = claims_ > 0 && now < last_claim_ + max_slot_reservation;
     const bool settling =
         jobs_.count(DeliveryPhase::settling) > 0 && now < last_settlement_ + max_slot_reservation;
-    const bool claims_soon = (claiming || settling) && !stopping_ && !paused_ &&
-                             pacer_.is_active() && pacer_.next_claim() <= now;
+    const bool claims_soon =
+        (claiming || settling) && is_open() && pacer_.is_active() && pacer_.next_claim() <= now;
     const std::size_t supply = jobs_.ready_tasks() + (claiming ? claims_ * slots_per_claim_ : 0);
-    SlotUse use{.held = busy_workers_ + supply, .granted = grant_.claims.value_or(0)};
+    admission::SlotUse use{.held = busy_workers_ + supply, .granted = grant_.claims.value_or(0)};
     if (!claims_soon && next_claim_time_if_granted(now) > now) return use;
     const std::size_t usable =
         config_.single_fifo_group ? saturating_sub(1, jobs_.started_count()) : startable_tasks();
@@ -126,9 +128,13 @@ SlotUse Scheduler::slot_use(Time now) const noexcept {
 }
 
 std::size_t Scheduler::prefetch_target() const noexcept {
-    if (config_.shares_workers || limited_) return 0;
+    if (terms_.prefetch == Prefetch::none) return 0;
     if (config_.max_in_flight || batches() || !poison_.allows_prefetch()) return 0;
-    return std::min(prefetch_.size(), config_.max_prefetch);
+    const std::size_t size =
+        terms_.prefetch == Prefetch::full
+            ? prefetch_.size()
+            : prefetch_.minimal_size(terms_.max_wait.value_or(PrefetchWindow::horizon));
+    return std::min(size, config_.max_prefetch);
 }
 
 // How many jobs the next claim may ask for.
@@ -139,19 +145,16 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (batches() || !prefetches())
         return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
                                           : 0;
-    // Two jobs of one claim may have the same partition key, and the second would have to wait.
-    if (limited_)
-        return std::min(
-            saturating_sub(startable_tasks(), supply),
-            config_.has_partition_keys ? 1 : prefetch_.max_claim());
 
     // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
     const std::size_t waiting = jobs_.partitions().waiting();
-    const bool fills_slots = config_.max_in_flight && !config_.shares_workers &&
-                             !prefetch_.was_reset() && poison_.allows_prefetch();
+    const bool fills_slots = config_.max_in_flight && terms_.prefetch != Prefetch::none &&
+                             !terms_.max_wait && !prefetch_.was_reset() &&
+                             poison_.allows_prefetch();
     const std::size_t demand =
         fills_slots ? free_slots() : startable_tasks() + saturating_sub(prefetch_target(), waiting);
-    const std::size_t budget = std::min(saturating_sub(demand, supply), prefetch_.max_claim());
+    const std::size_t budget =
+        std::min({saturating_sub(demand, supply), prefetch_.max_claim(), terms_.max_claim});
     return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
 }
 
@@ -164,23 +167,24 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
         last_claim_ = now;
     }
     ++(chained ? chained_claims_ : claims_);
+    constexpr std::chrono::microseconds no_wait{0};
     return {
         .limit = limit,
         .is_poll = pacer_.poll_is_due(now),
         .chained = chained,
         .isolated = poison_.isolating(now),
         .suspect_threshold = poison_.suspect_threshold(now),
+        .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
         .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty(),
-        .limit_changes = limit_changes_};
+        .terms_version = terms_.version,
+        .began = now};
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
-    if (stopping_ || paused_ || prefetches() || batches() || config_.fair || poison_.isolating(now))
+    if (!is_open() || !terms_.chains_claims || prefetches() || batches() || poison_.isolating(now))
         return std::nullopt;
-    if (config_.shares_workers) return std::nullopt; // the worker may be another queue's by then
-    if (limited_) return std::nullopt; // the job's slot is free only once it is settled
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
@@ -196,16 +200,17 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
-    const bool rejects = stopping_ || paused_ || claim.limit_changes != limit_changes_;
-    // A claim that was held back, as by a limit, does not show that a poison suspect is gone.
+    const bool rejects = !is_open() || claim.terms_version != terms_.version;
+    // A claim that was held back, by its admission, does not show that a poison suspect is gone.
     const bool held_back = jobs.empty() && result.rescan_at.has_value();
     const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
     const std::size_t admitted =
-        batches() ? admit_batch(jobs, limit, now) : admit_jobs(jobs, limit, now);
+        batches() ? admit_batch(jobs, limit, now) : admit_jobs(claim, jobs, limit, now);
     for (std::size_t i = admitted; i < jobs.size(); ++i) {
         jobs_.add_for_release(jobs[i]);
         rejected_.insert(jobs[i].get());
     }
+    for (auto& job : result.rejected) jobs_.add_for_release(std::move(job));
     if (admitted < jobs.size()) {
         rejected_deadline_ = now + max_settlement_wait;
         prefetch_.reset();
@@ -214,6 +219,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     }
 
     if (!jobs.empty()) {
+        prefetch_.record_claim_time(now - claim.began);
         pacer_.found_jobs();
         drained_ = false;
     }
@@ -244,14 +250,17 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
 // Queues up to `limit` claimed jobs and returns how many. Stops at a job that cannot start at once
 // (no free worker, or its partition key is busy) and has too few attempts left to risk losing one
 // to a crash while it waits. The caller releases the rest.
-std::size_t Scheduler::admit_jobs(const JobList& jobs, std::size_t limit, Time now) {
+std::size_t Scheduler::admit_jobs(
+    const Claim& claim, const JobList& jobs, std::size_t limit, Time now) {
     for (std::size_t i = 0; i < limit; ++i) {
         const auto& job = jobs[i];
         const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
         if (prefetches() && !may_wait &&
             (jobs_.ready_tasks() >= startable_tasks() || jobs_.partitions().has_key_of(*job)))
             return i;
-        jobs_.add(job, now);
+        const bool waits = jobs_.ready_tasks() >= startable_tasks();
+        jobs_.add(
+            job, now, waits && claim.max_wait.count() > 0 ? now + claim.max_wait : Time::max());
     }
     return limit;
 }
@@ -336,23 +345,14 @@ bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {
 
 void Scheduler::release_stale(Time now) {
     const std::size_t ready = jobs_.ready_tasks();
-    jobs_.release_stale(prefetches() ? now - max_prefetch_wait : Time::min());
+    jobs_.release_stale(prefetches() ? now - max_prefetch_wait : Time::min(), now);
     if (jobs_.ready_tasks() < ready) prefetch_.reset();
 }
 
-void Scheduler::set_paused(bool paused) {
-    paused_ = paused;
-    if (paused)
-        jobs_.release_waiting();
-    else
-        wake();
-}
-
-void Scheduler::limits_changed(bool limited) {
-    limited_ = limited;
-    ++limit_changes_;
-    jobs_.release_waiting();
-    wake();
+void Scheduler::set_terms(const admission::Terms& terms) {
+    const auto old = std::exchange(terms_, terms);
+    if (!terms.open || terms.version != old.version) jobs_.release_waiting();
+    if (terms.open && (!old.open || terms.version != old.version)) wake();
 }
 
 void Scheduler::stop() {

@@ -1,11 +1,12 @@
 // Decides what a subscription's workers do next.
 #pragma once
 
+#include "admission/slot_arbiter.hpp"
+#include "admission/terms.hpp"
 #include "consume/job_index.hpp"
 #include "consume/poison_policy.hpp"
 #include "consume/poll_pacer.hpp"
 #include "consume/prefetch_window.hpp"
-#include "consume/slot_arbiter.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -28,10 +29,9 @@ struct SchedulerConfig {
     std::size_t max_concurrent_claims = 1;
     bool single_fifo_group = false;
     bool has_partition_keys = false; // jobs with the same key run one at a time
-    bool fair = false;               // the keys take turns, so prefetch little
     bool batch_shares_transaction = false;
     bool drains = false;
-    bool shares_workers = false; // belongs to a SharedPool
+    admission::Terms terms = {}; // until set_terms()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
     std::uint32_t seed = 1; // for jitter
@@ -58,11 +58,15 @@ public:
         bool chained = false;  // shares its round trip with a settlement
         bool isolated = false; // no other job is running or ready, so a suspect may run
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
+        std::chrono::microseconds max_wait =
+            {}; // not zero: its jobs may wait this long, and no longer
+        admission::Exclusions exclusions = {}; // for the owner to fill in
         // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
         WakeEpoch epoch = 0;
         std::size_t jobs_done = 0;
         bool excludes_keys = false;
-        std::uint32_t limit_changes = 0;
+        std::uint32_t terms_version = 0;
+        Time began = {};
     };
     // Release these jobs, then call job_done() for each.
     struct Release {
@@ -82,6 +86,7 @@ public:
         bool whole_queue = true;            // false: only notified FIFO groups were searched
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
         std::optional<Time> rescan_at = {}; // the queue's head was skipped: claim again by then
+        JobList rejected = {};              // claimed too, but to be released
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };
 
@@ -95,7 +100,7 @@ public:
         batch_rolled_back, // pauses claims and shrinks batches, to find the job at fault
     };
 
-    // What a SharedPool allows. The default restricts nothing.
+    // How many workers the subscription may use at the moment, if others use them too.
     struct Grant {
         std::optional<std::size_t> claims = {}; // for how many tasks; empty if no claim is due
         bool may_start = true;
@@ -137,20 +142,15 @@ public:
     // Releases unstarted jobs that lost their claim, or were prefetched and waited 1 s for a
     // worker.
     void release_stale(Time now);
-    // While paused, nothing is claimed or started, and jobs that have not started are released.
-    void set_paused(bool paused);
-    [[nodiscard]] bool paused() const noexcept { return paused_; }
-    // Call when a limit across processes is set, changed or removed. While `limited`, a job is claimed
-    // only if it can start at once. Jobs that were claimed before the change are released.
-    void limits_changed(bool limited);
-    [[nodiscard]] bool limited() const noexcept { return limited_; }
+    // Releases the jobs that have not started, if the new terms do not cover them.
+    void set_terms(const admission::Terms& terms);
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
     [[nodiscard]] bool isolating(Time now) const noexcept { return poison_.isolating(now); }
     [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
 
-    [[nodiscard]] SlotUse slot_use(Time now) const noexcept;
+    [[nodiscard]] admission::SlotUse slot_use(Time now) const noexcept;
     // Returns whether the grant has changed.
     bool set_grant(const Grant& grant) noexcept { return std::exchange(grant_, grant) != grant; }
 
@@ -173,13 +173,15 @@ public:
     // Whether enough jobs are about to finish that a settlement should share their commit.
     [[nodiscard]] bool expects_settlements() const noexcept {
         constexpr std::size_t many_jobs = 16;
-        return !limited_ && (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
+        return !terms_.settles_at_once &&
+               (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
     }
     [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
 
 private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
+    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && terms_.open; }
     [[nodiscard]] std::size_t free_slots() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
@@ -188,11 +190,13 @@ private:
     [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
     [[nodiscard]] std::size_t count_before_suspect(
         const Claim& claim, const JobList& jobs, Time now);
-    [[nodiscard]] std::size_t admit_jobs(const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] std::size_t admit_jobs(
+        const Claim& claim, const JobList& jobs, std::size_t limit, Time now);
     [[nodiscard]] std::size_t admit_batch(const JobList& jobs, std::size_t limit, Time now);
     [[nodiscard]] double jitter();
 
     SchedulerConfig config_;
+    admission::Terms terms_ = config_.terms;
     JobIndex jobs_;
     PollPacer pacer_;
     PrefetchWindow prefetch_;
@@ -215,9 +219,6 @@ private:
     bool wake_when_job_done_ = false;
     bool rescan_pending_ = false;
     bool drained_ = false;
-    bool paused_ = false;
-    bool limited_ = false;
-    std::uint32_t limit_changes_ = 0;
     bool stopping_ = false;
 };
 

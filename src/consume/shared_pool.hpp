@@ -1,8 +1,8 @@
 // Lets several subscriptions share a limited number of workers.
 #pragma once
 
+#include "admission/slot_arbiter.hpp"
 #include "consume/scheduler.hpp"
-#include "consume/slot_arbiter.hpp"
 #include "consume/worker_threads.hpp"
 
 #include <rowq/worker_pool.hpp>
@@ -47,9 +47,10 @@ private:
 
     std::size_t size_;
     std::mutex mutex_;
-    SlotArbiter arbiter_;
+    admission::SlotArbiter arbiter_;
     std::vector<Member> members_;
-    std::vector<SlotUse> uses_; // one per member, kept so that rebalance() does not allocate
+    std::vector<admission::SlotUse>
+        uses_; // one per member, kept so that rebalance() does not allocate
     bool started_ = false;
 };
 

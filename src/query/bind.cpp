@@ -22,6 +22,8 @@ Value to_value(const Id& id) {
     return std::visit([](const auto& key) { return Value{key}; }, id);
 }
 
+Value list_or_null(const std::string& list) { return list.empty() ? Value{} : Value{list}; }
+
 // `written` counts the elements of `row->values` that are already bound.
 Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_t& written) {
     if (row != nullptr) {
@@ -73,7 +75,8 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::key: return inputs.key;
     case sql::Parameter::bucket: return std::int64_t{inputs.bucket};
-    case sql::Parameter::partition_keys: return inputs.partition_keys;
+    case sql::Parameter::partition_keys: return list_or_null(inputs.partition_keys);
+    case sql::Parameter::held_groups: return list_or_null(inputs.held_groups);
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
     case sql::Parameter::failed_attempt:

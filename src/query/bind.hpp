@@ -71,7 +71,8 @@ struct Inputs {
     Value lock = {};
     std::string locks = {};
     Value version = {};
-    std::string partition_keys = {};
+    std::string partition_keys = {}; // empty: none, as for `held_groups`
+    std::string held_groups = {};
     std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
     int suspect_threshold = 0;                        // 0: none

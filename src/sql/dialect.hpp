@@ -253,6 +253,8 @@ public:
     [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 
     [[nodiscard]] virtual ListSyntax not_listed() const noexcept = 0;
+    // Follows a text to make its comparison sensitive to case and accents.
+    [[nodiscard]] virtual std::string_view exact_collation() const noexcept { return ""; }
     // Like not_listed(), for a list that has the type of the id column.
     [[nodiscard]] virtual ListSyntax id_not_listed() const noexcept { return not_listed(); }
     // Whether a "not in this list" condition costs a lookup per row even if the list is NULL.

@@ -52,7 +52,9 @@ Sql head_id(const TableSql& t, std::string_view group) {
 
 Sql has_due_head(const TableSql& t, std::string_view group) {
     return "EXISTS (SELECT 1 FROM " + t.name +
-           where({t.id + " = " + head_id(t, group), is_due(t), follows_no_dead_job(t, group)}) +
+           where(
+               {t.id + " = " + head_id(t, group), is_due(t), is_not_held(t),
+                follows_no_dead_job(t, group)}) +
            ")";
 }
 

@@ -57,15 +57,18 @@ Sql key_is_due(const TableSql& t, const Sql& of_key) {
 }
 
 // MySQL cannot jump from key to key, because its correlated subqueries scan no index range. It
-// reads a number of rows instead, and the next page skips the other rows of the last key.
+// reads a number of rows instead, and the next page skips the other rows of the last key. It reads
+// only the index ranges between the keys in Parameter::partition_keys, which the caller knows.
 Statement select_keys_of_rows(const TableSql& t, const Sql& start) {
     const std::string key = t.column(Role::partition_key);
+    const Sql unknown = Sql("(") + Parameter::partition_keys + " IS NULL OR " + key + " NOT IN (" +
+                        Parameter::partition_keys + t.list_suffix(Role::partition_key) + "...))";
     return t.statement(
         "SELECT rowq_key, max(rowq_due), count(*) FROM (SELECT " + key +
         " AS rowq_key, CASE WHEN " + is_claimable(t) + " THEN 1 ELSE 0 END AS rowq_due FROM " +
-        t.hinted(t.claim_index().index) + where({in_queue(t), is_pending(t), key + start}) +
-        " ORDER BY " + key + " LIMIT " + Parameter::limit +
-        ") AS rowq_page GROUP BY rowq_key ORDER BY rowq_key");
+        t.hinted(t.claim_index().index) +
+        where({in_queue(t), is_pending(t), key + start, unknown}) + " ORDER BY " + key + " LIMIT " +
+        Parameter::limit + ") AS rowq_page GROUP BY rowq_key ORDER BY rowq_key");
 }
 
 // Jumps from key to key with one index lookup each.
@@ -87,7 +90,7 @@ Statement select_keys_recursively(const TableSql& t, const Sql& start) {
 std::optional<KeyPlans> key_plans(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
-    if (!table.keyed() || table.has_custom_claim()) return std::nullopt;
+    if (!table.keyed() || table.fifo() || table.has_custom_claim()) return std::nullopt;
     const auto claim_plan = [&](KeyScope scope) {
         return dialect.plan(table.with_key_scope(scope), catalog, dead_letter).claim;
     };

@@ -31,21 +31,48 @@ LimitSql::LimitSql(const ControlSql& control) {
     delete_limit =
         query("DELETE FROM {limits} WHERE table_name = {table} AND queue = {1} AND per_key = {2}");
 
-    const std::string usage = "SELECT {now}, version, refilled_us, shares FROM ";
-    const std::string one_row = "table_name = {table} AND queue = {1} AND bucket = {2}";
-    select_usage = query(usage + "(SELECT 1 AS one) AS rowq_one LEFT JOIN {usage} ON " + one_row);
+    // The rows of the JSON array in parameter 2, as a table.
+    const std::string listed =
+        control.pick(
+            "(SELECT CAST(e->>0 AS bigint) AS rowq_bucket, CAST(e->>1 AS bigint) AS rowq_version,"
+            " CAST(e->>2 AS bigint) AS rowq_refilled, e->>3 AS rowq_shares, CAST(e->>4 AS bigint) AS"
+            " rowq_expires FROM jsonb_array_elements(CAST(CAST({2} AS text) AS jsonb)) AS e)",
+            "JSON_TABLE({2}, '$[*]' COLUMNS (rowq_bucket bigint PATH '$[0]', rowq_version bigint PATH"
+            " '$[1]', rowq_refilled bigint PATH '$[2]', rowq_shares text PATH '$[3]', rowq_expires"
+            " bigint PATH '$[4]'))",
+            "(SELECT json_extract(value, '$[0]') AS rowq_bucket, json_extract(value, '$[1]') AS"
+            " rowq_version, json_extract(value, '$[2]') AS rowq_refilled, json_extract(value, '$[3]')"
+            " AS rowq_shares, json_extract(value, '$[4]') AS rowq_expires FROM json_each({2}))") +
+        " AS rowq_listed";
+    const std::string usage = "SELECT {now}, version, refilled_us, shares, ";
+    const std::string of_queue = "table_name = {table} AND queue = {1} AND bucket";
+    // LIMIT and the hint make the servers look up each row. They would otherwise read all rows of
+    // the queue, because the statistics of so busy a table often show it as empty.
+    const std::string lookup = control.pick(
+        "LATERAL (SELECT * FROM {usage} WHERE", "{usage} FORCE INDEX (PRIMARY) ON", "{usage} ON");
+    select_usage = query(
+        usage + "rowq_bucket FROM " + listed + " LEFT JOIN " + lookup + " " + of_queue +
+        " = rowq_bucket" + control.pick(" LIMIT 1) AS rowq_row ON true", "", ""));
     select_usages = query(
-        usage + "{usage} WHERE table_name = {table} AND queue = {1} AND bucket BETWEEN {2} AND {3}"
-                " AND expires_us > {now} LIMIT 10000");
-    // MySQL would count a row that ON DUPLICATE KEY leaves unchanged as affected.
-    insert_usage = query(
-        control.pick("INSERT", "INSERT IGNORE", "INSERT OR IGNORE") +
-        " INTO {usage} (table_name, queue, bucket, version, refilled_us, shares, expires_us)"
-        " VALUES ({table}, {1}, {2}, {3}, {4}, {5}, {6})" +
-        control.pick(" ON CONFLICT DO NOTHING", "", ""));
-    update_usage = query(
-        "UPDATE {usage} SET version = {3}, refilled_us = {4}, shares = {5}, expires_us = {6} WHERE " +
-        one_row + " AND version = {7}");
+        usage + "bucket FROM {usage} WHERE " + of_queue +
+        " > 0 AND expires_us > {now} LIMIT 10000");
+    // MySQL evaluates assignments from left to right, so the version is assigned last.
+    const char* const if_unchanged =
+        " WHERE true ON CONFLICT (table_name, queue, bucket) DO UPDATE SET version = excluded.version,"
+        " refilled_us = excluded.refilled_us, shares = excluded.shares, expires_us ="
+        " excluded.expires_us WHERE (rowq_limit_usage.bucket, rowq_limit_usage.version) IN (SELECT"
+        " rowq_bucket, rowq_version FROM ";
+    const auto swap = control.pick(
+        if_unchanged,
+        " ON DUPLICATE KEY UPDATE refilled_us = IF(version = rowq_version, rowq_refilled,"
+        " refilled_us), shares = IF(version = rowq_version, rowq_shares, shares), expires_us ="
+        " IF(version = rowq_version, rowq_expires, expires_us), version = IF(version ="
+        " rowq_version, {3}, version)",
+        if_unchanged);
+    swap_usage = query(
+        "INSERT INTO {usage} (table_name, queue, bucket, version, refilled_us, shares, expires_us)"
+        " SELECT {table}, {1}, rowq_bucket, {3}, rowq_refilled, rowq_shares, rowq_expires FROM " +
+        listed + swap + (swap == if_unchanged ? listed + ")" : ""));
     prune_usage = query("DELETE FROM {usage} WHERE table_name = {table} AND expires_us < {now}");
 
     lock_holder = query(control.pick(

@@ -16,14 +16,14 @@ struct LimitSql {
     db::Query upsert_limit;
     db::Query delete_limit; // (queue, per key)
 
-    // (queue, bucket) -> the time, version, refill time, shares. Only the time if there is no row.
+    // (queue, JSON array of [bucket]) -> for each element: the time, version, refill time, shares
+    // and bucket. Only the time and the bucket if there is no row.
     db::Query select_usage;
-    // (queue, lowest bucket, highest bucket) -> the same, for the first 10,000 rows in use
-    db::Query select_usages;
-    // (queue, bucket, version, refill time, shares, expiry). Affects no row if there is one.
-    db::Query insert_usage;
-    db::Query update_usage; // the same, and (expected version). Affects no row if that differs.
-    db::Query prune_usage;  // deletes the rows that have expired
+    db::Query select_usages; // (queue) -> the same, for the first 10,000 rows of keys in use
+    // (queue, JSON array of [bucket, expected version, refill time, shares, expiry], new version).
+    // Writes each row that is missing or has the expected version, in the order of the array.
+    db::Query swap_usage;
+    db::Query prune_usage; // deletes the rows that have expired
 
     // A session's lock that shows a holder of slots to be alive. Not for SQLite.
     db::Query lock_holder;      // (holder) -> whether the lock was taken

@@ -174,11 +174,17 @@ Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
-    if (!t.table.serializes_keys()) return is_due(t, time, extra);
+    if (!t.table.excludes_keys()) return is_due(t, time, extra);
     const std::string key = t.as_text(t.column(Role::partition_key));
     return conjunction(
         {not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys),
          is_due(t, time, extra)});
+}
+
+Sql is_not_held(const TableSql& t) {
+    return not_in_list(
+        t.as_text(t.column(Role::queue)).append(t.dialect.exact_collation()),
+        t.dialect.not_listed(), Parameter::held_groups);
 }
 
 Sql is_not_last_attempt(const TableSql& t) {

@@ -64,4 +64,7 @@ struct OrderedScan {
 // ran. Not applied with max_attempts 1, where every job would need the slower two-step claim.
 [[nodiscard]] Sql is_not_last_attempt(const TableSql& t);
 
+// The row's FIFO group, as that row spells it, is not in Parameter::held_groups.
+[[nodiscard]] Sql is_not_held(const TableSql& t);
+
 } // namespace rowq::detail::sql

@@ -40,7 +40,8 @@ enum class Parameter : std::uint8_t {
     version,            // the row's Output::version, as the claim returned it
     partition_key,      // a new job's partition key: text, integer or NULL
     key,                // the partition key that a statement reads, or after which it starts
-    partition_keys,     // list of the partition keys that a claim must skip
+    partition_keys,     // list of the partition keys that a statement must skip; NULL: none
+    held_groups,        // list of the FIFO groups that a claim must skip; NULL: none
     bucket,             // integer: the bucket that a statement reads or changes
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none

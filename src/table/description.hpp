@@ -163,6 +163,10 @@ public:
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
     // Whether the subscription runs the jobs of a partition key one at a time.
     [[nodiscard]] bool serializes_keys() const noexcept { return keyed() && !unordered_keys_; }
+    // Whether claims can leave out a list of keys, for that reason or because a limit holds them back.
+    [[nodiscard]] bool excludes_keys() const noexcept {
+        return keyed() && (!unordered_keys_ || has_custom_claim_);
+    }
     void use_unordered_keys() noexcept { unordered_keys_ = true; }
     // Whether the partition keys take turns; see Subscription::fair().
     [[nodiscard]] bool fair() const noexcept { return fair_; }

@@ -1,6 +1,5 @@
 // Claims of one partition key, and subscriptions whose keys take turns.
-#include "claim/fair/due_keys.hpp"
-#include "claim/fair/key_quota.hpp"
+#include "admission/due_keys.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 
@@ -111,7 +110,7 @@ TEST_P(Fairness, a_claim_of_one_key_takes_its_due_jobs_in_order) {
     Claiming claims(database(), tenants());
     std::vector<Claiming::HeldPtr> held;
     const auto next = [&](const Value& key) {
-        auto claimed = claims.send({.key = key});
+        auto claimed = claims.strategy().claim({.scope = {.key = key}});
         return claimed.rows.empty() ? "none" : id_of(held.emplace_back(std::move(claimed.rows[0])));
     };
     for (const char* id : {"7", "4", "none"}) EXPECT_EQ(next(std::string("b")), id);
@@ -335,10 +334,10 @@ TEST_P(FairLeases, a_small_search_step_looks_past_the_delayed_jobs_of_a_key) {
         " WHERE id <> 20;"
         "UPDATE jobs SET priority = 1 WHERE id = 20");
     const Claiming claims(database(), tenants());
-    detail::claim::DueKeys search(claims.queue());
+    detail::admission::DueKeys search(claims.queue());
     std::vector<Value> keys;
     for (bool is_last = false; !is_last;) {
-        const auto found = search.next(1);
+        const auto found = search.next({}, 1);
         keys.insert(keys.end(), found.keys.begin(), found.keys.end());
         is_last = found.is_last;
     }
@@ -353,7 +352,12 @@ TEST_P(FairOnPostgres, a_claim_of_one_key_does_not_read_the_backlog_of_another) 
     add_jobs("'a'", 2'000);
     session().run("ANALYZE jobs");
     add_jobs("'b'", 1);
-    EXPECT_EQ(Claiming(database(), tenants()).send({.key = std::string("b")}).rows.size(), 1U);
+    EXPECT_EQ(
+        Claiming(database(), tenants())
+            .strategy()
+            .claim({.scope = {.key = std::string("b")}})
+            .rows.size(),
+        1U);
     const std::string of_index = " FROM pg_stat_user_indexes WHERE indexrelname = 'jobs_";
     // Wait until the closed sessions have flushed their statistics.
     ASSERT_TRUE(
@@ -361,26 +365,25 @@ TEST_P(FairOnPostgres, a_claim_of_one_key_does_not_read_the_backlog_of_another) 
     EXPECT_LT(session().number("SELECT idx_tup_read" + of_index + "claim'"), 2'000);
 }
 
-TEST_P(FairOnSqlite, a_quota_limits_each_key_of_any_subscription) {
-    struct Quota final : detail::claim::KeyQuota {
-        std::size_t allowance(const Key& key, std::size_t) override { return left[key]; }
-        void claimed(const Key& key, std::size_t, std::span<const Claiming::HeldPtr> held) noexcept
-            override {
-            left[key] -= held.size();
-        }
-        std::map<Key, std::size_t> left{{"b", 2}, {std::nullopt, 1}};
-    } quota;
-    add_jobs("'a'", 110);
-    add_jobs("'b'", 3);
+TEST_P(FairLeases, one_claim_takes_a_share_of_each_key) {
+    add_jobs("'a'", 3);
+    add_jobs("'b'", 1);
     add_jobs("NULL", 3);
     Claiming claims(database(), tenants());
-    const auto claimed = claims.send({.limit = 10, .quota = &quota});
-    for (const auto& job : claimed.rows) note(job->content.partition_key.value_or("-"));
-    EXPECT_EQ(shares(started(), 10), "-1 b2");
-    const auto none = claims.send({.limit = 10, .quota = &quota});
-    EXPECT_TRUE(none.rows.empty());
-    EXPECT_FALSE(none.full);
-    EXPECT_EQ(id_of(claims.next()), "1");
+    std::vector<detail::claim::KeyShare> wanted{
+        {Null{}, 1}, {std::string("b"), 2}, {std::string("c"), 1}, {std::string("a"), 2}};
+    const auto claimed = claims.strategy().claim_keys({}, wanted);
+    for (const auto& job : claimed.rows) note(id_of(job));
+    for (const auto& share : wanted)
+        note(" " + std::to_string(share.claimed) + (share.exhausted ? "." : "+"));
+    EXPECT_EQ(started(), "5412 1+ 1. 0. 2+");
+}
+
+TEST_P(FairLeases, two_spellings_of_a_key_do_not_claim_a_job_twice) {
+    add_jobs("'a'", 2);
+    Claiming claims(database(), tenants());
+    std::vector<detail::claim::KeyShare> wanted{{std::string("a"), 2}, {std::string("A"), 2}};
+    EXPECT_EQ(claims.strategy().claim_keys({}, wanted).rows.size(), 2U);
 }
 
 TEST_P(FairOnSqlite, unordered_keys_run_side_by_side_in_claim_order) {

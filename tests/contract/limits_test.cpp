@@ -361,18 +361,6 @@ TEST_P(LimitedOnSqlite, only_jobs_that_start_use_tokens) {
     EXPECT_EQ(count(), 6);
 }
 
-TEST_P(LimitedOnSqlite, reading_all_fifo_groups_meets_a_concurrency_limit_but_no_rate) {
-    const auto start = [&] {
-        auto worker = broker();
-        worker.subscribe(jobs({.fifo = true}), fifo_all, [](const std::string&) {});
-        return start_error(worker);
-    };
-    admin().set_limit({.queue = "q", .concurrency = 1});
-    EXPECT_FALSE(start());
-    admin().set_limit({.queue = "q", .rate = Rate{}});
-    EXPECT_TRUE(start());
-}
-
 TEST_P(LimitedOnSqlite, a_limited_queue_leaves_its_shared_workers_to_less_urgent_queues) {
     admin().set_limit({.queue = "q", .concurrency = 1});
     insert_range(session(), 1, 20);

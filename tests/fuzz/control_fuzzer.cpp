@@ -1,10 +1,9 @@
 // The contents of the control tables: whatever a row holds, it is read into values that are safe to
 // use, or is rejected. The input is a JSON or text column, and its lines are the columns of a row.
+#include "admission/limit_usage.hpp"
 #include "base/json_object.hpp"
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
-#include "claim/limits/limit_usage.hpp"
-#include "claim/limits/token_bucket.hpp"
 #include "control/heartbeat.hpp"
 #include "control/limit_store.hpp"
 #include "cron/definition.hpp"
@@ -70,7 +69,7 @@ void check_limit(std::string_view input) {
     require(limit.concurrency.has_value() == is_set(2), "no value lifts a concurrency limit");
     require(limit.rate.has_value() == is_set(3), "no value lifts a rate limit");
     if (!limit.rate) return;
-    const claim::TokenBucket bucket(
+    const admission::TokenBucket bucket(
         *limit.rate, clamped_time<Timestamp::duration>(row.at(0, 6)), now);
     require(bucket.tokens() <= limit.rate->effective_burst(), "no usage exceeds the burst");
 }
@@ -83,8 +82,9 @@ void fuzz(std::string_view input) {
     check_heartbeat(input);
     check_definition(input);
     check_limit(input);
-    const auto shares = claim::decode_shares(input);
-    require(claim::decode_shares(claim::encode_shares(shares)) == shares, "shares round-trip");
+    const auto shares = admission::decode_shares(input);
+    require(
+        admission::decode_shares(admission::encode_shares(shares)) == shares, "shares round-trip");
     const auto word = shell_word(input);
     require(
         word.find_first_of("`\"\n") == std::string::npos && printable(word) == word,

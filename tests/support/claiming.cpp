@@ -47,7 +47,7 @@ Claiming::Claiming(
 
 detail::claim::ClaimResult Claiming::claim(std::size_t n) {
     const auto begun = std::chrono::steady_clock::now();
-    auto claimed = claims_->claim({n});
+    auto claimed = send({n});
     const auto took = std::chrono::steady_clock::now() - begun;
     if (took > detail::claim::ClaimCursor::interval) std::this_thread::sleep_for(5 * took);
     return claimed;

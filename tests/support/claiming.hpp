@@ -1,6 +1,7 @@
 // Lets a test claim and settle jobs step by step, without a broker.
 #pragma once
 
+#include "admission/admission.hpp"
 #include "claim/claims.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/open_queue.hpp"
@@ -27,10 +28,12 @@ public:
     // this also waits out that delay.
     [[nodiscard]] detail::claim::ClaimResult claim(std::size_t n = 1);
 
-    // Passes the request on as it is, and does not wait.
-    [[nodiscard]] detail::claim::ClaimResult send(const detail::claim::ClaimRequest& request) {
-        return claims_->claim(request);
+    // Like claim(), but does not wait.
+    [[nodiscard]] detail::claim::ClaimResult send(
+        const detail::admission::Admission::Request& request) {
+        return admission_.claim(request);
     }
+    [[nodiscard]] detail::claim::Claims& strategy() { return *claims_; }
 
     // Claims one job. Returns null if there is none.
     [[nodiscard]] HeldPtr next();
@@ -56,6 +59,8 @@ private:
     detail::claim::Settler settler_;
     detail::claim::LeaseRenewer renewer_;
     std::unique_ptr<detail::claim::Claims> claims_;
+    detail::admission::Admission admission_{
+        queue_, *claims_, detail::runtime::Runtime(), false, {}};
 };
 
 [[nodiscard]] inline std::string id_of(const Claiming::HeldPtr& held) {

@@ -214,6 +214,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "partition key",
         "key",
         "partition keys",
+        "held groups",
         "bucket",
         "excluded ids",
         "skipped ids",

@@ -1,5 +1,5 @@
 // The order in which buckets are visited, and what is refused on Citus.
-#include "claim/buckets/bucket_rotation.hpp"
+#include "admission/bucket_rotation.hpp"
 #include "preflight/citus_table.hpp"
 #include "preflight/config_checks.hpp"
 
@@ -13,7 +13,7 @@
 
 namespace rowq::test { namespace {
 
-using detail::claim::BucketRotation;
+using detail::admission::BucketRotation;
 using BucketList = std::vector<detail::Bucket>;
 
 TEST(BucketRotation, buckets_take_turns_until_they_run_out) {

@@ -1,6 +1,5 @@
 // The arithmetic of limits, with several accounts on one simulated row.
-#include "claim/limits/limit_account.hpp"
-#include "claim/limits/token_bucket.hpp"
+#include "admission/limit_account.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +7,7 @@
 #include <random>
 #include <vector>
 
-namespace rowq::detail::claim { namespace {
+namespace rowq::detail::admission { namespace {
 
 using namespace std::chrono_literals;
 
@@ -154,4 +153,29 @@ TEST(LimitShares, survive_storage_and_damage) {
     EXPECT_EQ(decode_shares("x 7:2:5000000:1:new  1:-4:5:0 8:1:6000000:0 9:1"), shares);
 }
 
-}} // namespace rowq::detail::claim
+// Each job starts at a random time within its lead. No span of time may see more starts than its share
+// of the rate plus the burst.
+TEST(TokenBucket, keeps_delayed_starts_within_the_burst) {
+    const Rate rate{100, 1s, 10};
+    std::mt19937 random(1);
+    Timestamp refilled_at{};
+    std::vector<Timestamp> starts;
+    for (Timestamp now = Timestamp{} + 1h; starts.size() < 2'000; now += 1ms * (random() % 120)) {
+        const auto lead = random() % 2 == 0 ? TokenBucket::max_lead(rate) : 0us;
+        TokenBucket bucket(rate, refilled_at, now, lead);
+        const auto jobs = bucket.tokens();
+        bucket.take(jobs);
+        refilled_at = bucket.refilled_at();
+        for (int job = 0; job < jobs; ++job)
+            starts.push_back(now + (random() % 4 == 0 ? 0us : lead));
+    }
+    std::ranges::sort(starts);
+    for (std::size_t first = 0; first < starts.size(); ++first) {
+        for (std::size_t last = first; last < std::min(first + 40, starts.size()); ++last)
+            ASSERT_LE(
+                static_cast<std::int64_t>(last - first + 1),
+                10 + (starts[last] - starts[first]) / 10ms);
+    }
+}
+
+}} // namespace rowq::detail::admission

@@ -27,6 +27,18 @@ TEST(PrefetchWindowTest, Covers100MillisecondsOfWork) {
     EXPECT_EQ(ahead.size(), 0U);
 }
 
+TEST(PrefetchWindowTest, IsMinimalIfItOnlyHidesTheTimeOfAClaim) {
+    PrefetchWindow ahead(11), alone(1);
+    for (auto* window : {&ahead, &alone}) {
+        claim(*window, 20);
+        window->record_run(10ms);
+        for (int i = 0; i < 200; ++i) window->record_claim_time(4'100us);
+    }
+    EXPECT_EQ(ahead.minimal_size(1s), 10U);
+    EXPECT_EQ(ahead.minimal_size(5ms), 5U);
+    EXPECT_EQ(alone.minimal_size(1s), 0U);
+}
+
 TEST(PrefetchWindowTest, EstimatesHandlerTimeFromTheFirstJob) {
     PrefetchWindow ahead(4);
     claim(ahead, 20);

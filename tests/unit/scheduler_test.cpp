@@ -173,15 +173,35 @@ TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_afte
     EXPECT_EQ(perform_releases(), 0U);
 }
 
+TEST_F(SchedulerTest, new_terms_release_waiting_jobs_only_if_their_version_differs) {
+    start(25);
+    claim({{}, {}});
+    scheduler->set_terms({.settles_at_once = true});
+    EXPECT_EQ(perform_releases(), 0U);
+    scheduler->set_terms({.version = 1});
+    EXPECT_EQ(perform_releases(), 2U);
+}
+
+TEST_F(SchedulerTest, a_prefetched_job_is_released_instead_of_starting_late) {
+    start(25);
+    scheduler->set_terms({.max_wait = 50ms});
+    claim({{}, {}, {}});
+    scheduler->set_terms({.prefetch = admission::Terms::Prefetch::none});
+    now += 1s; // the first two were claimed for free workers, and have no deadline
+    const auto first = run(), second = run();
+    finish(first);
+    EXPECT_EQ(std::get<Scheduler::Release>(scheduler->next(now)).jobs.size(), 1U);
+}
+
 TEST_F(SchedulerTest, a_pause_releases_waiting_jobs_and_those_of_a_claim_in_progress) {
     start(25);
     claim({{}, {}});
-    scheduler->set_paused(true);
+    scheduler->set_terms({.open = false});
     EXPECT_EQ(perform_releases(), 2U);
     EXPECT_EQ(std::get<Scheduler::Wait>(scheduler->next(now)).until, Scheduler::Time::max());
-    scheduler->set_paused(false);
+    scheduler->set_terms({});
     const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
-    scheduler->set_paused(true);
+    scheduler->set_terms({.open = false});
     deliver(request, {{}});
     EXPECT_EQ(perform_releases(), 1U);
 }

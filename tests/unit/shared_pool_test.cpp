@@ -15,7 +15,10 @@ protected:
     // `high` may be a FIFO group. Both use leases.
     void start(std::size_t size, PoolShare high_share, PoolShare low_share, bool fifo = false) {
         pool_.emplace(size);
-        SchedulerConfig config{.workers = size, .max_prefetch = 100, .shares_workers = true};
+        SchedulerConfig config{
+            .workers = size,
+            .max_prefetch = 100,
+            .terms = {.prefetch = admission::Terms::Prefetch::none, .chains_claims = false}};
         pool_->add(low.emplace(config, now), no_workers_, low_share);
         config.single_fifo_group = fifo;
         pool_->add(high.emplace(config, now), no_workers_, high_share);

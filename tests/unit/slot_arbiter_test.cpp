@@ -1,5 +1,5 @@
 // How the workers of a shared pool are divided.
-#include "consume/slot_arbiter.hpp"
+#include "admission/slot_arbiter.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <random>
 #include <string>
 
-namespace rowq::detail::consume { namespace {
+namespace rowq::detail::admission { namespace {
 
 // Runs jobs one by one, and returns their members as letters.
 std::string slot_turns(SlotArbiter& arbiter, const std::string& backlogged, int jobs) {
@@ -84,4 +84,4 @@ TEST(SlotArbiter, grants_exactly_the_free_slots_that_are_wanted) {
     }
 }
 
-}} // namespace rowq::detail::consume
+}} // namespace rowq::detail::admission

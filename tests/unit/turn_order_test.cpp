@@ -1,5 +1,5 @@
 // Weighted round robin between partition keys.
-#include "claim/fair/turn_order.hpp"
+#include "admission/turn_order.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace rowq::detail::claim { namespace {
+namespace rowq::detail::admission { namespace {
 
 // Adds one key per letter.
 void add_letters(TurnOrder& order, std::string_view letters) {
@@ -20,11 +20,9 @@ void add_letters(TurnOrder& order, std::string_view letters) {
 std::string letters_served(TurnOrder& order, int claims, std::size_t size = 1) {
     std::string jobs;
     for (int claim = 0; claim < claims; ++claim) {
-        for (std::size_t wanted = size; wanted > 0;) {
-            const auto turn = order.next(wanted);
-            jobs.append(turn.count, std::get<std::string>(turn.key).front());
-            order.served(turn.count);
-            wanted -= turn.count;
+        for (const auto& share : order.take(size)) {
+            jobs.append(share.limit, std::get<std::string>(share.key).front());
+            order.served();
         }
     }
     return jobs;
@@ -77,8 +75,8 @@ TEST(KeyTurns, are_not_saved_up_by_a_key_that_leaves) {
     TurnOrder order({{"a", 3}});
     add_letters(order, "ab");
     EXPECT_EQ(letters_served(order, 1), "a");
-    order.remove();
-    order.remove(); // no key is in its turn
+    order.remove(std::string("a"));
+    order.remove(std::string("a"));
     add_letters(order, "a");
     EXPECT_EQ(letters_served(order, 5), "baaab");
 }
@@ -86,9 +84,26 @@ TEST(KeyTurns, are_not_saved_up_by_a_key_that_leaves) {
 TEST(KeyTurns, weigh_integers_by_their_text_and_null_as_1) {
     TurnOrder order({{"7", 2}, {"", 5}});
     order.add(std::vector<Value>{std::int64_t{7}, Null{}});
-    EXPECT_EQ(order.next(3).count, 2U);
-    order.served(2);
-    EXPECT_EQ(order.next(3).count, 1U);
+    const auto shares = order.take(3);
+    EXPECT_EQ(shares.at(0).limit, 2U);
+    EXPECT_EQ(shares.at(1).limit, 1U);
+}
+
+TEST(KeyTurns, name_each_key_once_per_claim) {
+    TurnOrder order({});
+    add_letters(order, "abc");
+    EXPECT_EQ(letters_served(order, 1, 5), "aabbc");
+    const auto shares = order.take(50, true);
+    ASSERT_EQ(shares.size(), 3U);
+    for (const auto& share : shares) EXPECT_EQ(share.limit, 1U);
+}
+
+TEST(KeyTurns, can_be_repeated) {
+    TurnOrder order({});
+    add_letters(order, "abc");
+    EXPECT_EQ(letters_served(order, 1, 2), "ab");
+    order.put_first(std::string("a"));
+    EXPECT_EQ(letters_served(order, 4), "acba");
 }
 
 TEST(KeyTurns, ask_for_two_keys_per_claim) {
@@ -111,4 +126,4 @@ TEST(KeyTurns, make_room_when_there_are_too_many_keys) {
     EXPECT_TRUE(order.wants_keys());
 }
 
-}} // namespace rowq::detail::claim
+}} // namespace rowq::detail::admission

@@ -73,7 +73,7 @@ public:
 
     ClaimResult claim(const ClaimRequest& request) override;
     std::optional<ClaimResult> settle_and_claim(
-        FinishedJob finished, std::stop_token stop) override;
+        FinishedJob finished, const ClaimRequest& request) override;
     void settle_now(ClaimedJob& held, const Settlement& settlement) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
@@ -81,8 +81,7 @@ public:
 private:
     using Scan = SharedClaimCursor::Scan;
 
-    [[nodiscard]] ClaimResult claim_on(
-        WatchedSession session, const std::stop_token& stop, const KeyFilter& key = {});
+    [[nodiscard]] ClaimResult claim_on(WatchedSession session, const ClaimRequest& request);
     [[nodiscard]] ClaimResult claim_from(
         Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
         const std::stop_token& stop);
@@ -97,7 +96,7 @@ private:
     }
     [[nodiscard]] Inputs claim_inputs(const Scan& scan, std::int64_t limit);
     [[nodiscard]] const sql::AdvisoryPlan& plan_of(const Scan& scan) const {
-        return queue_.claim_plan<sql::AdvisoryPlan>(scan.key());
+        return queue_.claim_plan<sql::AdvisoryPlan>(scan.scope().key);
     }
     void append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls);
     [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }
@@ -105,7 +104,7 @@ private:
     [[nodiscard]] ClaimedRow lock_then_count(
         const Scan& scan, db::Connection& connection, std::int64_t limit,
         const std::stop_token& stop);
-    [[nodiscard]] ClaimResult claim_first(const std::stop_token& stop, const KeyFilter& key = {});
+    [[nodiscard]] ClaimResult claim_first(const ClaimRequest& request);
     [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
     [[nodiscard]] bool is_unlocked(const db::Results& results) const;
     void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
@@ -138,7 +137,7 @@ private:
 };
 
 Inputs AdvisoryClaims::claim_inputs(const Scan& scan, std::int64_t limit) {
-    auto inputs = queue_.inputs(scan.key());
+    auto inputs = queue_.inputs(scan.scope());
     inputs.limit = limit;
     if (tries_each_key()) { // otherwise the server skips locked keys itself
         std::vector<Id> ids, locks;
@@ -234,7 +233,7 @@ void AdvisoryClaims::count_candidates(
     const Scan& scan, ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
     const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_of(scan).method);
     if (method == nullptr) return; // the claim already returned the count
-    auto inputs = queue_.inputs(scan.key());
+    auto inputs = queue_.inputs(scan.scope());
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
     auto result = connection.run(std::array{query::bind(method->count_candidates, inputs)});
@@ -274,14 +273,14 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
 
 // A failed claim closes its session, so a retry needs another one. Several retries may be needed,
 // because a concurrent claim that succeeds resets `suspects_row_`.
-ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop, const KeyFilter& key) {
+ClaimResult AdvisoryClaims::claim_first(const ClaimRequest& request) {
     constexpr int max_tries = 4;
     for (int tries = 1;; ++tries) {
         try {
             return db::retry_on_moved_row([&] {
                 return claim_on(
-                    {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_}, stop,
-                    key);
+                    {queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_},
+                    request);
             });
         } catch (const Error& error) {
             if (suspect_row(error) && tries < max_tries) continue;
@@ -297,12 +296,12 @@ ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop, const KeyFi
 ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
     const auto& stop = request.stop;
     auto& pool = *queue_.database.pool();
-    auto claimed = claim_first(stop, request.key);
+    auto claimed = claim_first(request);
     while (!claimed.rows.empty() && claimed.rows.size() < request.limit && !stop.stop_requested()) {
         try {
             auto connection = pool.try_acquire_spare();
             if (!connection) break;
-            auto next = claim_on({std::move(connection), monitor_}, stop, request.key);
+            auto next = claim_on({std::move(connection), monitor_}, request);
             claimed.blocked |= next.blocked;
             claimed.full = next.full;
             if (next.rows.empty()) break;
@@ -314,10 +313,10 @@ ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
     return claimed;
 }
 
-ClaimResult AdvisoryClaims::claim_on(
-    WatchedSession session, const std::stop_token& stop, const KeyFilter& key) {
+ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const ClaimRequest& request) {
+    const auto& stop = request.stop;
     for (;;) {
-        auto scan = cursor_.begin(key);
+        auto scan = cursor_.begin(request.scope);
         auto claimed = claim_from(scan, session, std::nullopt, stop);
         if (!claimed.rows.empty() || !scan.after() || stop.stop_requested()) return claimed;
     }
@@ -357,18 +356,18 @@ ClaimResult AdvisoryClaims::claim_from(
 // workers could take the key while the row is still locked. The new claim is valid even if the
 // settlement fails.
 std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
-    FinishedJob finished, std::stop_token stop) {
+    FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() ||
         claims_in_two_steps())
-        return SessionClaims::settle_and_claim(std::move(finished), std::move(stop));
+        return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;
     auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
     if (kind == Outcome::Kind::retry) cursor_.request_rescan();
-    auto scan = cursor_.begin();
+    auto scan = cursor_.begin(request.scope);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, held.content, finished.settlement);
         session = held.take_session(queue_, kind);
@@ -384,24 +383,24 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     if (claimed.results.empty()) {
         session.discard();
         if (failure) return std::nullopt;
-        if (suspect_row(claimed.error.value())) return claim_first(stop);
+        if (suspect_row(claimed.error.value())) return claim_first(request);
         throw Error(claimed.error.value());
     }
     if (!is_unlocked(claimed.results)) {
         if (const auto row = read(claimed.results.back()); row.has_id)
             static_cast<void>(session->try_run({release_calls(queue_, row.content), {}}));
         close_after_failed_unlock(session, id);
-        return claim_first(stop);
+        return claim_first(request);
     }
     try {
-        auto next = claim_from(scan, session, read(claimed.results.back()), stop);
+        auto next = claim_from(scan, session, read(claimed.results.back()), request.stop);
         if (!next.rows.empty() || !scan.after()) return next;
         scan.ended();
-        return claim_on(std::move(session), stop);
+        return claim_on(std::move(session), request);
     } catch (const Error& error) {
         if (!suspect_row(error)) throw;
     }
-    return claim_first(stop);
+    return claim_first(request);
 }
 
 // Settles a job and retries conflicts while still holding its key. If a conflict rolled back the

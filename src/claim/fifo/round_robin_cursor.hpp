@@ -25,7 +25,7 @@ public:
     // One claim's iteration over all groups, which wraps around once.
     class Pass {
     public:
-        Pass(RoundRobinCursor& cursor, RunCall run);
+        Pass(RoundRobinCursor& cursor, const Scope& scope, RunCall run); // `scope` must outlive it
 
         // Returns up to `n` groups with a claimable head, or none when the iteration is complete.
         // Except on SQLite, the groups are locked for the transaction in which `run` runs.
@@ -41,6 +41,7 @@ public:
 
     private:
         RoundRobinCursor& cursor_;
+        const Scope& scope_;
         RunCall run_;
         std::optional<std::string> scanned_after_;
         std::optional<std::string> after_;
@@ -49,7 +50,9 @@ public:
     };
 
     // Returns the first statement that a new Pass would execute.
-    [[nodiscard]] db::Call first_scan_call(std::size_t n) { return scan_call(position(), n); }
+    [[nodiscard]] db::Call first_scan_call(const Scope& scope, std::size_t n) {
+        return scan_call(scope, position(), n);
+    }
 
     using Group = std::optional<std::string>; // start after this group; empty: at the first
 
@@ -58,8 +61,8 @@ public:
     [[nodiscard]] Group position();
 
 private:
-    [[nodiscard]] db::Call scan_call(const Group& after, std::size_t n) const;
-    [[nodiscard]] Inputs inputs(const Group& after, std::size_t n) const;
+    [[nodiscard]] db::Call scan_call(const Scope& scope, const Group& after, std::size_t n) const;
+    [[nodiscard]] Inputs inputs(const Scope& scope, const Group& after, std::size_t n) const;
 
     const Queue& queue_;
     const sql::GroupScan& scan_;

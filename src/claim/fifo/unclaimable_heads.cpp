@@ -21,7 +21,8 @@ constexpr std::chrono::milliseconds max_search{1'000}, max_gathering{100};
 
 } // namespace
 
-std::vector<ClaimedRow> UnclaimableHeads::claim(std::size_t& n, const TryClaim& try_claim) {
+std::vector<ClaimedRow> UnclaimableHeads::claim(
+    const Scope& scope, std::size_t& n, const TryClaim& try_claim) {
     const auto now = Time::clock::now();
     std::erase_if(known_, [&](const auto& known) { return known.second + forget_after < now; });
     if (known_.empty()) {
@@ -33,7 +34,7 @@ std::vector<ClaimedRow> UnclaimableHeads::claim(std::size_t& n, const TryClaim& 
         }
         group_cursor_.move_to(position); // rewind, so that no group loses its turn
     }
-    auto rows = claim_skipping_blocked(n, try_claim);
+    auto rows = claim_skipping_blocked(scope, n, try_claim);
     n = std::max<std::size_t>(rows.size(), 1);
     return rows;
 }
@@ -41,7 +42,7 @@ std::vector<ClaimedRow> UnclaimableHeads::claim(std::size_t& n, const TryClaim& 
 // Claims heads in growing steps and skips blocked groups. After an error, returns the jobs claimed
 // so far, if there are any.
 std::vector<ClaimedRow> UnclaimableHeads::claim_skipping_blocked(
-    std::size_t n, const TryClaim& try_claim) {
+    const Scope& scope, std::size_t n, const TryClaim& try_claim) {
     std::vector<ClaimedRow> rows;
     std::set<std::string> skipped;
     std::size_t step = 1;
@@ -51,7 +52,7 @@ std::vector<ClaimedRow> UnclaimableHeads::claim_skipping_blocked(
     };
     try {
         while (rows.size() < n && has_time()) {
-            const auto group = next_group();
+            const auto group = next_group(scope);
             if (!group) break;
             const auto known = known_.find(*group);
             if (known != known_.end()) {
@@ -96,8 +97,8 @@ bool UnclaimableHeads::claim_some(
 }
 
 // Returns the group that the next claim would pick, barring concurrent changes.
-std::optional<std::string> UnclaimableHeads::next_group() const {
-    RoundRobinCursor::Pass pass(group_cursor_, query::run_in(queue_.database, limits_));
+std::optional<std::string> UnclaimableHeads::next_group(const Scope& scope) const {
+    RoundRobinCursor::Pass pass(group_cursor_, scope, query::run_in(queue_.database, limits_));
     auto groups = pass.next(1);
     return groups.empty() ? std::nullopt : std::optional(std::move(groups.front()));
 }

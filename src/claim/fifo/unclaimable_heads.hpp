@@ -28,18 +28,19 @@ public:
 
     // Claims up to `n` heads with one call to `try_claim`. If a head was rejected recently, claims
     // in smaller steps to skip it, and sets `n` to the number of rows claimed (at least 1).
-    [[nodiscard]] std::vector<ClaimedRow> claim(std::size_t& n, const TryClaim& try_claim);
+    [[nodiscard]] std::vector<ClaimedRow> claim(
+        const Scope& scope, std::size_t& n, const TryClaim& try_claim);
 
 private:
     using Time = std::chrono::steady_clock::time_point;
     using Known = std::map<std::string, Time>; // the retry time of each blocked group
 
     [[nodiscard]] std::vector<ClaimedRow> claim_skipping_blocked(
-        std::size_t n, const TryClaim& try_claim);
+        const Scope& scope, std::size_t n, const TryClaim& try_claim);
     [[nodiscard]] bool claim_some(
         const std::string& group, std::size_t n, const TryClaim& try_claim,
         std::vector<ClaimedRow>& rows);
-    [[nodiscard]] std::optional<std::string> next_group() const;
+    [[nodiscard]] std::optional<std::string> next_group(const Scope& scope) const;
     void mark_blocked(const std::string& group, const Error& cause);
 
     const Queue& queue_;

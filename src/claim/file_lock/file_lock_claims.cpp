@@ -84,7 +84,7 @@ private:
     void claim_from(
         SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
         ClaimResult& claimed);
-    void claim_heads(std::size_t n, const std::stop_token& stop, ClaimResult& claimed);
+    void claim_heads(const ClaimRequest& request, ClaimResult& claimed);
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
     [[nodiscard]] std::uint64_t row_number_of(const ClaimedRow& candidate) const;
     struct ScanLimits {
@@ -98,10 +98,11 @@ private:
     [[nodiscard]] TrackedLock try_lock(const ClaimedRow& candidate, bool& blocked);
     void collect_due(
         LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const;
-    void claim_locked(std::span<LockedCandidate> held);
-    void claim_together(std::span<LockedCandidate> held);
-    void recheck(std::span<LockedCandidate> held, const RunCall& run) const;
-    void count_attempts(std::span<LockedCandidate> held, const RunCall& run) const;
+    void claim_locked(const Scope& scope, std::span<LockedCandidate> held);
+    void claim_together(const Scope& scope, std::span<LockedCandidate> held);
+    void recheck(const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const;
+    void count_attempts(
+        const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const;
     [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const RunCall& run) const;
 
     const Queue& queue_;
@@ -122,7 +123,7 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
     const auto& stop = request.stop;
     if (group_cursor_) {
         ClaimResult claimed;
-        claim_heads(request.limit, stop, claimed);
+        claim_heads(request, claimed);
         return claimed;
     }
     const auto skipped = skipped_.ids();
@@ -130,7 +131,7 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
     Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
         ClaimResult claimed;
-        auto scan = cursor_.begin(request.key);
+        auto scan = cursor_.begin(request.scope);
         try {
             claim_from(scan, request.limit, stop, unclaimable, claimed);
         } catch (const Error&) {
@@ -146,8 +147,8 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
 void FileLockClaims::claim_from(
     SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     ClaimResult& claimed) {
-    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.key());
-    Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.key());
+    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.scope().key);
+    Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.scope());
     const auto freed = in_flight_.freed();
     std::size_t skipped = 0;
     for (auto size = std::clamp(static_cast<std::int64_t>(n), smallest_page, largest_page);
@@ -158,7 +159,7 @@ void FileLockClaims::claim_from(
             const auto reached = SharedClaimCursor::Time::clock::now();
             LockedCandidates held;
             auto last = lock_page(page, row, {n, skipped, unclaimable}, claimed, held);
-            claim_locked(held);
+            claim_locked(scan.scope(), held);
             for (const auto& candidate : held) {
                 if (candidate.unclaimable) unclaimable.insert(candidate.row.content.id);
             }
@@ -174,13 +175,14 @@ void FileLockClaims::claim_from(
 
 // For subscriptions to all FIFO groups: locks each group with a due head, then rechecks the head.
 // The table does not show which jobs are in flight, so busy groups are detected by their locks.
-void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, ClaimResult& claimed) {
-    RoundRobinCursor::Pass pass(*group_cursor_, read_);
+void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claimed) {
+    const auto& [n, stop, threshold, scope] = request;
+    RoundRobinCursor::Pass pass(*group_cursor_, scope, read_);
     while (claimed.rows.size() < n && !stop.stop_requested()) {
         const auto groups = pass.next(n - claimed.rows.size());
         if (groups.empty()) return;
         LockedCandidates held;
-        auto inputs = queue_.inputs();
+        auto inputs = queue_.inputs(scope);
         for (const auto& group : groups) {
             inputs.queue = group;
             auto found = read_(query::bind(plan_.candidates.from_head, inputs));
@@ -189,7 +191,7 @@ void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Cla
             auto lock = try_lock(candidate, claimed.blocked);
             if (lock.file) held.push_back({std::move(candidate), std::move(lock)});
         }
-        claim_locked(held);
+        claim_locked(scope, held);
         collect_due(held, claimed.rows);
         pass.save_position();
     }
@@ -279,9 +281,9 @@ TrackedLock FileLockClaims::try_lock(const ClaimedRow& candidate, bool& blocked)
 }
 
 // If the database rejects the update, bisects the rows to find and skip those at fault.
-void FileLockClaims::claim_locked(std::span<LockedCandidate> held) {
+void FileLockClaims::claim_locked(const Scope& scope, std::span<LockedCandidate> held) {
     try {
-        return claim_together(held);
+        return claim_together(scope, held);
     } catch (const Error& error) {
         if (!plan_.count_attempts || !is_rejected_update(queue_, error)) throw;
         if (held.size() == 1) {
@@ -290,32 +292,33 @@ void FileLockClaims::claim_locked(std::span<LockedCandidate> held) {
             return skipped_.add(held[0].row.content.id, error);
         }
     }
-    claim_locked(held.first(held.size() / 2));
-    claim_locked(held.subspan(held.size() / 2));
+    claim_locked(scope, held.first(held.size() / 2));
+    claim_locked(scope, held.subspan(held.size() / 2));
 }
 
-void FileLockClaims::claim_together(std::span<LockedCandidate> held) {
+void FileLockClaims::claim_together(const Scope& scope, std::span<LockedCandidate> held) {
     if (held.empty()) return;
-    if (!plan_.count_attempts) return recheck(held, read_);
+    if (!plan_.count_attempts) return recheck(scope, held, read_);
     db::retry_on_conflict(queue_.database, [&] {
         return queue_.database.transact([&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
-            recheck(held, run);
-            count_attempts(held, run);
+            recheck(scope, held, run);
+            count_attempts(scope, held, run);
             return transaction.finish({});
         });
     });
 }
 
 // Reads the locked candidates again and marks those that are still due.
-void FileLockClaims::recheck(std::span<LockedCandidate> held, const RunCall& run) const {
+void FileLockClaims::recheck(
+    const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (auto& candidate : held) {
         candidate.due = candidate.unclaimable = false;
         ids.push_back(candidate.row.content.id);
     }
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(scope);
     inputs.ids = queue_.dialect.list_of(ids);
     const auto& statement = plan_.recheck;
     auto found = run(query::bind(statement, inputs));
@@ -336,14 +339,15 @@ void FileLockClaims::recheck(std::span<LockedCandidate> held, const RunCall& run
     }
 }
 
-void FileLockClaims::count_attempts(std::span<LockedCandidate> held, const RunCall& run) const {
+void FileLockClaims::count_attempts(
+    const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (const auto& candidate : held) {
         if (candidate.due) ids.push_back(candidate.row.content.id);
     }
     if (ids.empty()) return;
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(scope);
     inputs.ids = queue_.dialect.list_of(ids);
     const auto counted = run(query::bind(plan_.count_attempts.value(), inputs));
     if (counted.affected == static_cast<std::int64_t>(ids.size())) return;

@@ -5,7 +5,6 @@
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/fifo/unclaimable_heads.hpp"
-#include "claim/lease/expired_job_recovery.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
@@ -16,6 +15,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <iterator>
 #include <map>
@@ -80,14 +80,13 @@ public:
     }
 
     ClaimResult claim(const ClaimRequest& request) override;
+    ClaimResult claim_keys(const ClaimRequest& request, std::span<KeyShare> shares) override;
     std::size_t max_prefetch() const noexcept override { return SIZE_MAX; }
     void settle(FinishedJob finished, bool flush_now) override;
     void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
-    void recover_expired_jobs() override {
-        if (recovery_.poll()) cursor_.request_rescan();
-    }
+    void recover_expired_jobs(const Scope& scope) override;
     void abandon() noexcept override {
         leases_.abandon();
         outcomes_.abandon();
@@ -100,14 +99,26 @@ private:
     // One transaction of a claim, and the rows that it has leased so far.
     struct ClaimTransaction {
         db::Transaction& transaction;
-        const KeyFilter& key;
+        const Scope& scope;
         Inputs inputs;
         Rows& rows;
         RunCall run = query::run_in(transaction);
     };
 
-    [[nodiscard]] Rows lease(
-        const KeyFilter& key, const Cursor& cursor, std::size_t n, int suspect_threshold);
+    using ShareOf = std::map<Id, std::size_t>; // the index of each job's share
+
+    [[nodiscard]] Scope sparing_own_leases(Scope scope) {
+        scope.oldest_lease = leases_.oldest_expiry();
+        return scope;
+    }
+    template <class Step>
+    [[nodiscard]] Rows lease(const Scope& scope, int suspect_threshold, const Step& step);
+    void lease_shares(
+        const Plan::UpdateReturning& method, ClaimTransaction& tx, std::span<KeyShare> shares,
+        ShareOf& share_of) const;
+    void lease_shares(
+        const Plan::SelectUpdate& method, ClaimTransaction& tx, std::span<KeyShare> shares,
+        ShareOf& share_of) const;
     void lease_due(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, const Cursor& cursor,
         std::size_t n) const;
@@ -137,7 +148,8 @@ private:
     std::optional<UnclaimableHeads> unclaimable_heads_;
     UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
     const ClaimCallbacks callbacks_;
-    ExpiredJobRecovery recovery_{queue_, plan_, claim_limits, callbacks_.error};
+    std::atomic<Timestamp> last_recovery_{};
+    std::atomic<bool> claims_keys_singly_ = false; // a trigger ignored an update of the last claim
     LeaseRenewer::LeaseSet leases_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
@@ -148,24 +160,21 @@ std::string LeaseClaims::id_list(const Rows& rows) const {
     return queue_.dialect.list_of(ids);
 }
 
-// Leases up to `n` rows in one transaction.
-LeaseClaims::Rows LeaseClaims::lease(
-    const KeyFilter& key, const Cursor& cursor, std::size_t n, int suspect_threshold) {
+// Runs one transaction, in which `step` leases rows by the method of the scope's plan.
+template <class Step>
+LeaseClaims::Rows LeaseClaims::lease(const Scope& scope, int suspect_threshold, const Step& step) {
     Rows rows;
     const auto work = [&](db::Transaction& transaction) {
         rows.clear(); // discard the results of a rolled-back try
         // The clock is read only now, so that waiting for the connection does not shorten the
         // lease.
-        ClaimTransaction tx{transaction, key, queue_.inputs(key), rows};
+        ClaimTransaction tx{transaction, scope, queue_.inputs(scope), rows};
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         tx.inputs.suspect_threshold = suspect_threshold;
         unclaimable_rows_.skipped().exclude_from(tx.inputs);
-        if (group_cursor_)
-            std::visit([&](const auto& method) { lease_heads(method, tx, n); }, plan_.method);
-        else
-            std::visit(
-                [&](const auto& method) { lease_due(method, tx, cursor, n); },
-                queue_.claim_plan<Plan>(key).method);
+        std::visit(
+            [&](const auto& method) { step(method, tx); },
+            queue_.claim_plan<Plan>(scope.key).method);
         return db::Results();
     };
     db::retry_on_conflict(
@@ -192,8 +201,8 @@ void LeaseClaims::lease_due(
     std::size_t n) const {
     for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
     if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
-    const auto& scan = queue_.claim_plan<Plan>(tx.key).candidates.value();
-    Candidates due(queue_, scan, tx.run, cursor, tx.key);
+    const auto& scan = queue_.claim_plan<Plan>(tx.scope.key).candidates.value();
+    Candidates due(queue_, scan, tx.run, cursor, tx.scope);
     due.exclude(unclaimable_rows_.skipped());
     while (tx.rows.size() < n) {
         Rows found;
@@ -208,11 +217,76 @@ void LeaseClaims::lease_due(
     static_cast<void>(tx.transaction.finish({}));
 }
 
+// Sends the claims of all keys in one round trip.
+void LeaseClaims::lease_shares(
+    const Plan::UpdateReturning&, ClaimTransaction& tx, std::span<KeyShare> shares,
+    ShareOf& share_of) const {
+    const auto statement_for = [&](const KeyShare& share) -> const sql::Statement& {
+        return std::get<Plan::UpdateReturning>(queue_.claim_plan<Plan>(share.key).method)
+            .claim.from_head;
+    };
+    std::vector<db::Call> calls;
+    for (const auto& share : shares) {
+        tx.inputs.key = share.key;
+        tx.inputs.limit = static_cast<std::int64_t>(share.limit);
+        calls.push_back(query::bind(statement_for(share), tx.inputs));
+    }
+    auto results = tx.transaction.finish(calls);
+    for (std::size_t i = 0; i < shares.size(); ++i) {
+        for (std::size_t n = 0; n < results[i].rows(); ++n) {
+            auto row = read_claimed(statement_for(shares[i]), results[i], n);
+            if (row.token <= tx.inputs.now) continue; // a trigger prevented the lease
+            share_of[row.content.id] = i;
+            tx.rows.push_back(std::move(row));
+        }
+    }
+}
+
+// Reads the candidates of all keys, on a server in one round trip, and leases them with one update.
+// A collation may treat two of the keys as equal, so that both return the same rows.
+void LeaseClaims::lease_shares(
+    const Plan::SelectUpdate& method, ClaimTransaction& tx, std::span<KeyShare> shares,
+    ShareOf& share_of) const {
+    const auto scan_for = [&](std::size_t i) -> const sql::CandidateScan& {
+        return queue_.claim_plan<Plan>(shares[i].key).candidates.value();
+    };
+    Rows found;
+    const auto collect = [&](std::size_t i, db::Result& page) {
+        for (std::size_t n = 0; n < page.rows(); ++n) {
+            auto row = read_claimed(scan_for(i).from_head, page, n);
+            if (share_of.emplace(row.content.id, i).second) found.push_back(std::move(row));
+        }
+        return page.rows();
+    };
+    std::vector<db::Call> calls;
+    Scope scope = tx.scope;
+    scope.excluded_jobs = tx.inputs.excluded;
+    for (std::size_t i = 0; i < shares.size(); ++i) {
+        scope.key = tx.inputs.key = shares[i].key;
+        tx.inputs.limit = static_cast<std::int64_t>(shares[i].limit);
+        if (queue_.database.pool() != nullptr) {
+            calls.push_back(query::bind(scan_for(i).from_head, tx.inputs));
+            continue;
+        }
+        for (Candidates due(queue_, scan_for(i), tx.run, {}, scope); tx.inputs.limit > 0;) {
+            auto page = due.next(tx.inputs.limit);
+            if (collect(i, page) == 0) break;
+            tx.inputs.limit -= static_cast<std::int64_t>(page.rows());
+        }
+    }
+    if (!calls.empty()) {
+        auto pages = tx.transaction.run(calls);
+        for (std::size_t i = 0; i < pages.size(); ++i) collect(i, pages[i]);
+    }
+    if (!found.empty()) write_leases(method, tx, std::move(found));
+    static_cast<void>(tx.transaction.finish({}));
+}
+
 // For subscriptions to all FIFO groups: finds groups with a claimable head and leases those heads.
 // Skips any that turn out to be unavailable.
 void LeaseClaims::lease_heads(
     const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, [&](const db::Call& group_scan) {
+    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, [&](const db::Call& group_scan) {
         ClaimCalls calls{group_scan};
         append_claim(calls, method.claim, tx.inputs);
         auto results = tx.transaction.run(calls);
@@ -225,7 +299,7 @@ void LeaseClaims::lease_heads(
 
 void LeaseClaims::lease_heads(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, tx.run);
+    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, tx.run);
     while (tx.rows.size() < n) {
         const auto groups = pass.next(n - tx.rows.size());
         if (groups.empty()) break;
@@ -313,15 +387,71 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
     return;
 }
 
+// Claims read only pending jobs, which are one ordered range of a status index. A running job whose
+// lease has expired must therefore be made pending before it can be claimed.
+void LeaseClaims::recover_expired_jobs(const Scope& scope) {
+    constexpr std::chrono::milliseconds recovery_interval{500};
+    if (!plan_.requeue_expired ||
+        std::chrono::abs(queue_.clock.now() - last_recovery_.load()) < recovery_interval)
+        return;
+    const auto call = query::bind(*plan_.requeue_expired, queue_.inputs(sparing_own_leases(scope)));
+    const auto requeue = [&] { return query::run_in(queue_.database, claim_limits)(call); };
+    try {
+        if (queue_.gate->run([&] { return db::retry_on_conflict(queue_.database, requeue); })
+                .affected > 0)
+            cursor_.request_rescan();
+    } catch (const Error& error) {
+        if (!is_rejected_update(queue_, error)) throw;
+        const auto text = "jobs with an expired lease cannot be reset to pending: " + error.text();
+        callbacks_.error(queue_.located(Error(error.code(), text, error.details())));
+    }
+    last_recovery_ = queue_.clock.now();
+}
+
+// One transaction serves all keys. If the database rejects or ignores the update of a row, the keys
+// are claimed one by one, which gets past such rows.
+ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeyShare> shares) {
+    if (shares.size() == 1 || claims_keys_singly_.exchange(false))
+        return Claims::claim_keys(request, shares);
+    std::unique_lock lock(claim_mutex_);
+    Scope scope = sparing_own_leases(request.scope);
+    scope.key = shares.front().key;
+    ShareOf share_of;
+    Rows rows;
+    bool rejected = false;
+    try {
+        rows = queue_.gate->run([&] {
+            return lease(scope, request.suspect_threshold, [&](const auto& method, auto& tx) {
+                share_of.clear();
+                lease_shares(method, tx, shares, share_of);
+            });
+        });
+    } catch (const Error& error) {
+        if (!is_rejected_update(queue_, error)) throw;
+        rejected = true;
+    }
+    lock.unlock();
+    if (rows.empty() && (rejected || !share_of.empty())) return Claims::claim_keys(request, shares);
+    for (const auto& row : rows) ++shares[share_of.at(row.content.id)].claimed;
+    const bool ignored = rows.size() < share_of.size();
+    claims_keys_singly_ = ignored;
+    for (auto& share : shares) share.exhausted = share.claimed < share.limit && !ignored;
+    return to_jobs(std::move(rows), false);
+}
+
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
-    recover_expired_jobs();
+    recover_expired_jobs(request.scope);
     std::size_t n = request.limit;
     if (unclaimable_heads_) {
+        const Scope scope = sparing_own_leases(request.scope);
         auto rows = queue_.gate->run([&] {
-            return unclaimable_heads_->claim(
-                n, [&](std::size_t limit) { return lease({}, {}, limit, 0); });
+            return unclaimable_heads_->claim(scope, n, [&](std::size_t limit) {
+                return lease(scope, 0, [&](const auto& method, auto& tx) {
+                    lease_heads(method, tx, limit);
+                });
+            });
         });
         const bool full = rows.size() >= n;
         return to_jobs(std::move(rows), full);
@@ -329,13 +459,15 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     for (;;) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
-        auto scan = cursor_.begin(request.key);
-        auto rows = queue_.gate->run([&] {
-            return unclaimable_rows_.claim(
-                request.key, scan.after(), n, [&](const auto& cursor, std::size_t limit) {
-                    return lease(request.key, cursor, limit, request.suspect_threshold);
-                });
-        });
+        const Scope scope = sparing_own_leases(request.scope);
+        auto scan = cursor_.begin(scope);
+        const auto try_claim = [&](const Cursor& cursor, std::size_t limit) {
+            return lease(scope, request.suspect_threshold, [&](const auto& method, auto& tx) {
+                lease_due(method, tx, cursor, limit);
+            });
+        };
+        auto rows = queue_.gate->run(
+            [&] { return unclaimable_rows_.claim(scope, scan.after(), n, try_claim); });
         const bool full = rows.size() >= n;
         std::optional<ClaimCursor::Time> rescan_at;
         if (full)

@@ -46,6 +46,7 @@ public:
             const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket = 0);
         void remove(LeaseTable::Number number) noexcept;
         [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
+        [[nodiscard]] Timestamp oldest_expiry(); // see Scope::oldest_lease
 
         // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
         [[nodiscard]] LeaseTable::Tokens begin_settling(LeaseTable::Number number);

@@ -50,7 +50,6 @@ LeaseTable::Number LeaseRenewer::LeaseSet::add(
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
     const auto number = lease_table_.add(id, token, std::move(signal), bucket);
-    *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule_tasks();
     lock.unlock();
     if (older) {
@@ -63,7 +62,11 @@ LeaseTable::Number LeaseRenewer::LeaseSet::add(
 void LeaseRenewer::LeaseSet::remove(LeaseTable::Number number) noexcept {
     const std::lock_guard lock(mutex_);
     lease_table_.remove(number);
-    *queue_.oldest_lease = lease_table_.oldest_expiry();
+}
+
+Timestamp LeaseRenewer::LeaseSet::oldest_expiry() {
+    const std::lock_guard lock(mutex_);
+    return lease_table_.oldest_expiry();
 }
 
 bool LeaseRenewer::LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
@@ -105,7 +108,6 @@ void LeaseRenewer::LeaseSet::extend(
         if (const auto found = tokens.find(renewal.id); found != tokens.end())
             lease_table_.extended(renewal.number, found->second, true);
     }
-    *queue_.oldest_lease = lease_table_.oldest_expiry();
 }
 
 void LeaseRenewer::LeaseSet::schedule(Task task, std::optional<Timestamp> at) {
@@ -180,7 +182,6 @@ void LeaseRenewer::LeaseSet::guard_blocked_leases() {
     guarding_ = false;
     const auto now = queue_.clock.now();
     lease_table_.guarded(held, until, now);
-    *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule(Task::renew, now + RenewalTiming{queue_.lease}.pause());
     schedule_tasks();
 }
@@ -409,7 +410,6 @@ void LeaseRenewer::LeaseSet::failed(
 
 void LeaseRenewer::LeaseSet::end_round() {
     lease_table_.end_round(queue_.clock.now() + RenewalTiming{queue_.lease}.pause());
-    *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule_tasks();
     round_ended_.notify_all();
 }

@@ -95,7 +95,7 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
     session->handler_takes_tx = queue_.handler_takes_tx;
     session->connection = WatchedSession(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
-    auto rows = locks_.lock(*session->connection, request.limit, false, request.key).rows;
+    auto rows = locks_.lock(*session->connection, request.scope, request.limit).rows;
     ClaimResult claimed;
     claimed.full = rows.size() >= request.limit;
     std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;

@@ -24,7 +24,7 @@ public:
 
     ClaimResult claim(const ClaimRequest& request) override;
     std::optional<ClaimResult> settle_and_claim(
-        FinishedJob finished, std::stop_token stop) override;
+        FinishedJob finished, const ClaimRequest& request) override;
     void settle_now(ClaimedJob& held, const Settlement& settlement) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view group) override { locks_.wake(group); }
@@ -47,7 +47,7 @@ private:
 ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
     WatchedSession session(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
-    auto locked = locks_.lock(*session, 1, false, request.key);
+    auto locked = locks_.lock(*session, request.scope);
     return to_jobs(std::move(locked), std::move(session));
 }
 
@@ -67,16 +67,16 @@ ClaimResult RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession sessi
 // Sends the settlement, COMMIT, BEGIN and the next claim in one round trip where possible. If
 // another thread is waiting for a connection, returns this one to the pool instead.
 std::optional<ClaimResult> RowLockClaims::settle_and_claim(
-    FinishedJob finished, std::stop_token stop) {
+    FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() ||
         finished.held->wrote())
-        return SessionClaims::settle_and_claim(std::move(finished), std::move(stop));
+        return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;
     if (kind == Outcome::Kind::retry) locks_.wake("");
-    auto scan = locks_.begin();
+    auto scan = locks_.begin(request.scope);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
         session = static_cast<SessionClaim&>(*finished.held).take_session(queue_, kind);
@@ -99,7 +99,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
         (conflict || scan.after() || all_groups)) { // due rows may remain at the head
         scan.ended();
         const bool holds_group = !conflict && claimed.results.front().rows() > 0;
-        locked = locks_.lock(*session, 1, all_groups && !conflict && !holds_group);
+        locked = locks_.lock(*session, request.scope, 1, all_groups && !conflict && !holds_group);
     }
     return to_jobs(std::move(locked), std::move(session));
 }
@@ -128,7 +128,8 @@ db::RunResult RowLockClaims::settle_again(
     for (int attempt = 1;; ++attempt) {
         queue_.database.count_conflict();
         auto settled = db::capture_error([&] {
-            auto locked = locks_.lock_by_id(session, held.content.id, held.version);
+            auto locked = locks_.lock_by_id(
+                session, {.bucket = held.content.bucket}, held.content.id, held.version);
             const auto& statement = locks_.plan().claim.from_head;
             if (locked.back().rows() == 0 ||
                 read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)

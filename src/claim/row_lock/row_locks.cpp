@@ -19,28 +19,29 @@ RowLocks::RowLocks(const Queue& queue, const Plan& plan) : queue_(queue), plan_(
 
 ClaimCalls RowLocks::calls(const Scan& scan, std::size_t n) {
     ClaimCalls calls;
-    if (uses<Plan::GroupWithHead>()) calls.push_back(group_cursor_->first_scan_call(n));
-    auto inputs = queue_.inputs(scan.key());
+    if (uses<Plan::GroupWithHead>())
+        calls.push_back(group_cursor_->first_scan_call(scan.scope(), n));
+    auto inputs = queue_.inputs(scan.scope());
     inputs.limit = static_cast<std::int64_t>(n);
     inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-    append_claim(calls, queue_.claim_plan<Plan>(scan.key()).claim, inputs);
+    append_claim(calls, queue_.claim_plan<Plan>(scan.scope().key).claim, inputs);
     return calls;
 }
 
 RowLocks::Locked RowLocks::lock(
-    db::Connection& session, std::size_t n, bool in_transaction, const KeyFilter& key) {
+    db::Connection& session, const Scope& scope, std::size_t n, bool in_transaction) {
     for (;;) {
-        auto scan = cursor_.begin(key);
+        auto scan = cursor_.begin(scope);
         bool full_scan = true;
         const auto try_lock = [&] {
             if (session.in_transaction() && !std::exchange(in_transaction, false))
                 session.rollback();
             if (uses<Plan::GroupWithHead>()) {
-                auto woken = lock_woken_head(session);
+                auto woken = lock_woken_head(session, scope);
                 full_scan = woken.empty();
-                return full_scan ? lock_group_with_head(session) : std::move(woken);
+                return full_scan ? lock_group_with_head(session, scope) : std::move(woken);
             }
-            if (uses<Plan::GroupThenHead>()) return lock_group_then_head(session);
+            if (uses<Plan::GroupThenHead>()) return lock_group_then_head(session, scope);
             if (uses<Plan::FindThenLock>()) return find_then_lock(session, scan);
             return session.run(calls(scan, n), {.begin = true, .limits = queue_.limits()});
         };
@@ -58,15 +59,15 @@ db::Results RowLocks::find_then_lock(db::Connection& session, const Scan& scan) 
         auto found = session.run(calls(scan));
         if (found.back().rows() == 0) return found;
         const auto row = read_claimed(plan_.claim.from_head, found.back(), 0);
-        auto locked = lock_by_id(session, row.content.id, row.version);
+        auto locked = lock_by_id(session, scan.scope(), row.content.id, row.version);
         if (locked.back().rows() > 0) return locked;
         session.rollback(); // another worker claimed the row first
     }
 }
 
 db::Results RowLocks::lock_by_id(
-    db::Connection& session, const Id& id, const Value& version) const {
-    auto inputs = queue_.inputs();
+    db::Connection& session, const Scope& scope, const Id& id, const Value& version) const {
+    auto inputs = queue_.inputs(scope);
     inputs.id = id;
     inputs.version = version;
     const std::array calls{
@@ -76,8 +77,8 @@ db::Results RowLocks::lock_by_id(
 
 // For subscriptions to all FIFO groups: finds a group with a claimable head, then runs the
 // single-group claim on it.
-db::Results RowLocks::lock_group_then_head(db::Connection& session) {
-    RoundRobinCursor::Pass pass(*group_cursor_, [&](const db::Call& call) {
+db::Results RowLocks::lock_group_then_head(db::Connection& session, const Scope& scope) {
+    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](const db::Call& call) {
         const db::Frame frame{.begin = !session.in_transaction(), .limits = queue_.limits()};
         return std::move(session.run(std::span(&call, 1), frame).front());
     });
@@ -85,7 +86,7 @@ db::Results RowLocks::lock_group_then_head(db::Connection& session) {
         const auto groups = pass.next(1);
         if (groups.empty()) return {db::Result{}};
         pass.save_position();
-        auto inputs = queue_.inputs();
+        auto inputs = queue_.inputs(scope);
         inputs.queue = groups.front();
         ClaimCalls calls;
         append_claim(calls, plan_.claim, inputs);
@@ -97,11 +98,11 @@ db::Results RowLocks::lock_group_then_head(db::Connection& session) {
 }
 
 // Like lock_group_then_head(), but finds a group and claims its head in one round trip.
-db::Results RowLocks::lock_group_with_head(db::Connection& session) {
+db::Results RowLocks::lock_group_with_head(db::Connection& session, const Scope& scope) {
     WokenGroups::FullScan full_scan(woken_);
     db::Results results;
-    RoundRobinCursor::Pass pass(*group_cursor_, [&](const db::Call& group_scan) {
-        scan_and_claim(session, group_scan, results);
+    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](const db::Call& group_scan) {
+        scan_and_claim(session, scope, group_scan, results);
         return results.front();
     });
     for (;;) {
@@ -112,14 +113,14 @@ db::Results RowLocks::lock_group_with_head(db::Connection& session) {
 }
 
 // Claims from notified FIFO groups only. Returns no results if all groups must be searched.
-db::Results RowLocks::lock_woken_head(db::Connection& session) try {
+db::Results RowLocks::lock_woken_head(db::Connection& session, const Scope& scope) try {
     const auto& method = std::get<Plan::GroupWithHead>(plan_.method);
     db::Results results;
     while (const auto group = woken_.next()) {
-        auto inputs = queue_.inputs();
+        auto inputs = queue_.inputs(scope);
         inputs.queue = *group;
         inputs.limit = 1;
-        scan_and_claim(session, query::bind(method.check_group, inputs), results);
+        scan_and_claim(session, scope, query::bind(method.check_group, inputs), results);
         if (results.back().rows() > 0) return results;
     }
     return results;
@@ -133,10 +134,11 @@ db::Results RowLocks::lock_woken_head(db::Connection& session) try {
 // Finds a FIFO group and claims its head. On entry, `results` holds those of the previous try, if
 // any. If that try locked a group without getting its head, the group is released first.
 void RowLocks::scan_and_claim(
-    db::Connection& session, const db::Call& group_scan, db::Results& results) const {
+    db::Connection& session, const Scope& scope, const db::Call& group_scan,
+    db::Results& results) const {
     if (!results.empty() && results.front().rows() > 0) session.rollback();
     ClaimCalls calls{group_scan};
-    append_claim(calls, plan_.claim, queue_.inputs());
+    append_claim(calls, plan_.claim, queue_.inputs(scope));
     results = session.run(calls, {.begin = !session.in_transaction(), .limits = queue_.limits()});
 }
 

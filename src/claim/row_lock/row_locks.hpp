@@ -35,17 +35,17 @@ public:
     // deadlocks. Pass `in_transaction` if the session already has an open transaction that holds no
     // locks.
     [[nodiscard]] Locked lock(
-        db::Connection& session, std::size_t n = 1, bool in_transaction = false,
-        const KeyFilter& key = {});
+        db::Connection& session, const Scope& scope, std::size_t n = 1,
+        bool in_transaction = false);
 
     // The separate steps of lock(), for a claim that shares a round trip with a settlement.
-    [[nodiscard]] Scan begin() { return cursor_.begin(); }
+    [[nodiscard]] Scan begin(const Scope& scope) { return cursor_.begin(scope); }
     [[nodiscard]] ClaimCalls calls(const Scan& scan, std::size_t n = 1);
     [[nodiscard]] Rows read(db::Results& results, Scan& scan, bool whole_queue = true);
 
     // Locks a previously found row again. Returns one result, which has no row if the row changed.
     [[nodiscard]] db::Results lock_by_id(
-        db::Connection& session, const Id& id, const Value& version) const;
+        db::Connection& session, const Scope& scope, const Id& id, const Value& version) const;
 
     // Call when a job may have been added or returned to the queue.
     void wake(std::string_view group) {
@@ -64,11 +64,12 @@ private:
         return std::holds_alternative<Method>(plan_.method);
     }
     [[nodiscard]] db::Results find_then_lock(db::Connection& session, const Scan& scan);
-    [[nodiscard]] db::Results lock_group_then_head(db::Connection& session);
-    [[nodiscard]] db::Results lock_woken_head(db::Connection& session);
-    [[nodiscard]] db::Results lock_group_with_head(db::Connection& session);
+    [[nodiscard]] db::Results lock_group_then_head(db::Connection& session, const Scope& scope);
+    [[nodiscard]] db::Results lock_woken_head(db::Connection& session, const Scope& scope);
+    [[nodiscard]] db::Results lock_group_with_head(db::Connection& session, const Scope& scope);
     void scan_and_claim(
-        db::Connection& session, const db::Call& group_scan, db::Results& results) const;
+        db::Connection& session, const Scope& scope, const db::Call& group_scan,
+        db::Results& results) const;
 
     const Queue& queue_;
     const Plan& plan_;

@@ -32,9 +32,9 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
 
 // Skips the claim if the settlement failed, because the subscription then backs off.
 std::optional<ClaimResult> SessionClaims::settle_and_claim(
-    FinishedJob finished, std::stop_token stop) {
+    FinishedJob finished, const ClaimRequest& request) {
     if (!settled(std::move(finished))) return std::nullopt;
-    return claim({1, std::move(stop)});
+    return claim(request);
 }
 
 bool SessionClaims::settled(FinishedJob finished) {

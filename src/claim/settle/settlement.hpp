@@ -19,7 +19,7 @@ public:
         static_cast<void>(settled(std::move(finished)));
     }
     std::optional<ClaimResult> settle_and_claim(
-        FinishedJob finished, std::stop_token stop) override;
+        FinishedJob finished, const ClaimRequest& request) override;
 
 private:
     [[nodiscard]] bool settled(FinishedJob finished);

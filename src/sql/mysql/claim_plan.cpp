@@ -89,7 +89,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
         recheck = conjunction(
             {recheck, holds_group(t), group_has_no(t, Leases::active_or_expired),
              follows_no_dead_job(t)});
-    } else if (!t.table.serializes_keys()) {
+    } else if (!t.table.excludes_keys()) {
         recheck = conjunction({in_queue(t), is_still_due(t)});
         if (recheck.empty()) recheck = "true";
     }

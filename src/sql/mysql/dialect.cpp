@@ -52,6 +52,7 @@ public:
     std::string_view row_lock(RowChange) const noexcept override { return " FOR UPDATE"; }
 
     ListSyntax not_listed() const noexcept override { return {" NOT IN (", "...)"}; }
+    std::string_view exact_collation() const noexcept override { return " COLLATE utf8mb4_bin"; }
 
     BinaryUuidSyntax binary_uuid_syntax() const noexcept override {
         return {

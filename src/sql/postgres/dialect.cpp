@@ -62,7 +62,10 @@ public:
         return "encode(record_send(ROW(" + column + ")), 'hex')";
     }
 
-    ListSyntax not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
+    // The server hashes the result of a subquery, but would search an array for each row.
+    ListSyntax not_listed() const noexcept override {
+        return {" NOT IN (SELECT unnest(CAST(", " AS text[])))"};
+    }
     ListSyntax id_not_listed() const noexcept override { return {" <> ALL(", ")"}; }
 
     BinaryUuidSyntax binary_uuid_syntax() const noexcept override {

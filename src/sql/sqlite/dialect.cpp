@@ -47,6 +47,7 @@ public:
 
     bool stores_json_numbers() const noexcept override { return true; }
     bool probes_empty_lists() const noexcept override { return true; }
+    std::string_view exact_collation() const noexcept override { return " COLLATE BINARY"; }
     ListSyntax not_listed() const noexcept override {
         return {" NOT IN (SELECT value FROM json_each(", "))"};
     }

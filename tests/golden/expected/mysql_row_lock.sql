@@ -225,7 +225,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload
     rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id`
     NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups WHERE rowq_group <>
     ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?3
@@ -236,8 +236,9 @@ SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE 
     `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) END FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
     `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS
-    NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
-    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    NULL AND COALESCE(`id` NOT IN (?4...), true) AND COALESCE(CAST(`queue` AS char) COLLATE
+    utf8mb4_bin NOT IN (?5...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()),
+    '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
 
 -- claim: ?1 queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -521,7 +522,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `prior
     ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)
     ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE
@@ -533,9 +534,10 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
     ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
     `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
-    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    IS NULL AND COALESCE(`id` NOT IN (?4...), true) AND COALESCE(CAST(`account` AS char) COLLATE
+    utf8mb4_bin NOT IN (?5...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()),
+    '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))),
+    256), 0) = 1 END LIMIT ?6;
 
 -- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`

@@ -476,29 +476,30 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
     rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
-    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
-    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "retry_after" AS c2, CAST("account" AS text) AS c3, "payload" AS c4, "priority" AS c5,
-    "retry_after" AS c6) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
-    c2, c3, c4, c5, c6 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT
-    JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text)
+    NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <>
+    ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) = rowq_lock AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
+    unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true))
+    IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, CAST("account" AS text)
+    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6
+    AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
@@ -508,29 +509,29 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
     rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
-    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
-    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
-    COALESCE("attempt", 1) AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "payload" AS
-    c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS
-    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
-    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <>
-    ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text)
+    NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <>
+    ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) = rowq_lock AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
+    unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true))
+    IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2,
+    CAST("account" AS text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6
+    FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
+    true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

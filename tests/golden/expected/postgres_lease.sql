@@ -497,7 +497,7 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     "payload" AS c6, "priority" AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1,
     "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
+-- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -508,14 +508,14 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND
-    NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) AND NOT EXISTS
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
+    $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
+-- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 held groups, $7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -527,11 +527,12 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
     "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $3 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > $4) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    ALL($5), true) AND COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($6 AS text[]))),
+    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS
+    text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $7) SELECT rowq_group FROM
+    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
+    FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -854,15 +855,15 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <=
-    $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
-    LIMIT $6;
+    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS
+    text[]))), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4)
+    AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
 -- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
@@ -872,23 +873,23 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
     rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
-    THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    COALESCE("attempt", 1) + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $8 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND COALESCE("attempt", 1) + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
+    "locked_until" = $8 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS
+    c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1000,7 +1001,7 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -1012,14 +1013,15 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM
-    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
-    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND COALESCE(CAST("account" AS
+    text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
+    $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM
+    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
+    FROM rowq_free) IS NOT NULL;
 
--- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 held groups, $7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -1031,12 +1033,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM
-    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
-    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) AND COALESCE(CAST("account" AS
+    text) NOT IN (SELECT unnest(CAST($6 AS text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
+    $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $7) SELECT rowq_group FROM
+    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
+    FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS

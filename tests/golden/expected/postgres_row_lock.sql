@@ -253,7 +253,7 @@ SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true),
     "retry_after" <= $1 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($2), true) FOR NO KEY
     UPDATE SKIP LOCKED) AS rowq_head;
 
--- claim: $1 destination, $2 now, $3 excluded ids, $4 limit -> queue
+-- claim: $1 destination, $2 now, $3 excluded ids, $4 held groups, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -264,12 +264,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND COALESCE("id" <> ALL($3), true)) THEN
+    AND COALESCE("id" <> ALL($3), true) AND COALESCE(CAST("queue" AS text) NOT IN (SELECT
+    unnest(CAST($4 AS text[]))), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 limit -> queue
+-- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -280,12 +281,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
     "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true) AND COALESCE(CAST("queue" AS text)
+    NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 limit -> queue
+-- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
@@ -294,9 +296,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
     "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL
     ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <=
-    $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
+    $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true) AND COALESCE(CAST("queue" AS
+    text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
@@ -551,15 +554,15 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
     "retry_after", CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2
-    AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
+    unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
     rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
     CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" >
     (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
+    "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -622,7 +625,7 @@ SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true),
     "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR NO KEY UPDATE SKIP LOCKED) AS
     rowq_head;
 
--- claim: $1 subscription queue, $2 now, $3 excluded ids, $4 limit -> queue
+-- claim: $1 subscription queue, $2 now, $3 excluded ids, $4 held groups, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -634,12 +637,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($3), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
-    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT
+    ALL($3), true) AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($4 AS text[]))),
+    true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
     rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
     text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -651,12 +655,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
-    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
+    ALL($4), true) AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($5 AS text[]))),
+    true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT
     rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
     text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
@@ -666,8 +671,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
-    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
+    ALL($4), true) AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($5 AS text[]))),
+    true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT
     rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
     text), true) FROM rowq_free) IS NOT NULL;
 

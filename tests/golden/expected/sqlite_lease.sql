@@ -333,7 +333,7 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
     0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -345,10 +345,11 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
-    NULL AND "locked_until" > ?3) LIMIT ?5;
+    true)) AND COALESCE(CAST("queue" AS text) COLLATE BINARY NOT IN (SELECT value FROM
+    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?6;
 
--- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -360,8 +361,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
-    NULL AND "locked_until" > ?4) LIMIT ?6;
+    true)) AND COALESCE(CAST("queue" AS text) COLLATE BINARY NOT IN (SELECT value FROM
+    json_each(?6)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?7;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -675,7 +677,7 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
     0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -688,10 +690,11 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
+    true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM
+    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?6;
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -703,9 +706,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
-    NULL AND "locked_until" > ?4) LIMIT ?6;
+    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND
+    COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM json_each(?6)), true))
+    AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?7;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;

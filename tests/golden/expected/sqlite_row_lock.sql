@@ -259,7 +259,7 @@ SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT
     rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- claim: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> queue
+-- claim: ?1 destination, ?2 now, ?3 excluded ids, ?4 held groups, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -270,9 +270,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND COALESCE(CAST("queue" AS
+    text) COLLATE BINARY NOT IN (SELECT value FROM json_each(?4)), true)) LIMIT ?5;
 
--- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -283,7 +284,8 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
+    NOT IN (SELECT value FROM json_each(?4)), true)) AND COALESCE(CAST("queue" AS text) COLLATE
+    BINARY NOT IN (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, queue, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload" FROM (SELECT value
@@ -622,7 +624,7 @@ SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELE
     AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?4)), true));
 
--- claim: ?1 subscription queue, ?2 now, ?3 excluded ids, ?4 limit -> queue
+-- claim: ?1 subscription queue, ?2 now, ?3 excluded ids, ?4 held groups, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -634,9 +636,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "priority", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
+    NOT IN (SELECT value FROM json_each(?3)), true)) AND COALESCE(CAST("account" AS text) COLLATE
+    BINARY NOT IN (SELECT value FROM json_each(?4)), true)) LIMIT ?5;
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -648,7 +651,8 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true))) LIMIT ?5;
+    value FROM json_each(?4)), true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN
+    (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
 -- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload" FROM (SELECT value AS

@@ -1,8 +1,8 @@
-#include "consume/slot_arbiter.hpp"
+#include "admission/slot_arbiter.hpp"
 
 #include <algorithm>
 
-namespace rowq::detail::consume {
+namespace rowq::detail::admission {
 
 void SlotArbiter::add(int priority, int weight) {
     const auto place = std::ranges::upper_bound(members_, priority, {}, &Member::priority);
@@ -43,4 +43,4 @@ bool SlotArbiter::grant_one(std::span<Member> peers, std::span<SlotUse> uses) no
     return true;
 }
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::admission

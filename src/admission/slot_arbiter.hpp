@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-namespace rowq::detail::consume {
+namespace rowq::detail::admission {
 
 // A slot is the right to one handler call. A subscription needs it before it claims the job.
 struct SlotUse {
@@ -44,4 +44,4 @@ private:
     std::vector<Member> members_; // by priority
 };
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::admission

@@ -1,11 +1,11 @@
-#include "claim/custom_claim.hpp"
+#include "admission/custom_claim.hpp"
 
 #include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 namespace {
 
@@ -18,23 +18,23 @@ constexpr std::size_t max_surplus_ids = 1'000;
 
 } // namespace
 
-ClaimResult CustomClaim::claim(const ClaimRequest& request) {
+claim::ClaimResult CustomClaim::claim(const claim::ClaimRequest& request) {
     const std::lock_guard lock(mutex_);
     auto claimed = search(request);
     claimed.blocked = true; // the query may choose other jobs once one of ours has finished
     return claimed;
 }
 
-ClaimResult CustomClaim::search(const ClaimRequest& request) {
+claim::ClaimResult CustomClaim::search(const claim::ClaimRequest& request) {
     std::set<Id> tried;
     std::size_t limit = 2 * (std::exchange(skipped_, 0) + request.limit);
     for (bool more = true; more && !request.stop.stop_requested(); limit *= 8) {
         limit = std::clamp(limit, min_chosen_ids, max_chosen_ids);
-        auto found = run_query(limit, request.stop);
+        auto found = run_query(limit, request);
         more = found.rows() >= limit && limit < max_chosen_ids;
         std::vector<Id> ids;
         for (std::size_t i = 0; i < found.rows(); ++i) {
-            auto row = read_claimed(queue_.plan.custom.claim.value(), found, i);
+            auto row = query::read_claimed(queue_.plan.custom.claim.value(), found, i);
             if (row.has_id && tried.insert(row.content.id).second)
                 ids.push_back(std::move(row.content.id));
         }
@@ -46,18 +46,18 @@ ClaimResult CustomClaim::search(const ClaimRequest& request) {
             if (!claimed.rows.empty()) return claimed;
         }
     }
-    // Claims also make crashed jobs pending again, and the query cannot see them before that.
+    // claim::Claims also make crashed jobs pending again, and the query cannot see them before that.
     if (tried.empty() && queue_.table.writes_running()) return claim_among({}, request);
     return {};
 }
 
 // On a server, plans the query with the default settings: rowq's would rule out sorts and most joins.
-db::Result CustomClaim::run_query(std::size_t limit, const std::stop_token& stop) {
+db::Result CustomClaim::run_query(std::size_t limit, const claim::ClaimRequest& request) {
     auto* const pool = queue_.database.pool();
-    const auto connection =
-        pool != nullptr ? pool->acquire_spare(acquire_mutex_, stop) : db::PooledConnection();
+    const auto connection = pool != nullptr ? pool->acquire_spare(acquire_mutex_, request.stop)
+                                            : db::PooledConnection();
     const auto& statement = queue_.plan.custom.claim.value();
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(request.scope);
     inputs.limit = static_cast<std::int64_t>(limit);
     if (!connection) return query::fetch(queue_.database, statement, inputs);
     std::vector<db::Call> calls;
@@ -69,8 +69,8 @@ db::Result CustomClaim::run_query(std::size_t limit, const std::stop_token& stop
 }
 
 // The statements take the first available ids, but may return the jobs in another order.
-ClaimResult CustomClaim::claim_among(std::span<const Id> ids, const ClaimRequest& request) {
-    queue_.chosen_ids->set(queue_.dialect.list_of(ids));
+claim::ClaimResult CustomClaim::claim_among(std::span<const Id> ids, claim::ClaimRequest request) {
+    request.scope.chosen_ids = queue_.dialect.list_of(ids);
     auto claimed = strategy_.claim(request);
     std::map<Id, std::size_t> ranks;
     for (const auto& id : ids) ranks.emplace(id, ranks.size());
@@ -80,4 +80,4 @@ ClaimResult CustomClaim::claim_among(std::span<const Id> ids, const ClaimRequest
     return claimed;
 }
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

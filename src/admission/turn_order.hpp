@@ -1,20 +1,20 @@
 // Weighted round robin between the partition keys that have due jobs.
 #pragma once
 
-#include <rowq/value.hpp>
+#include "claim/claims.hpp"
 
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <map>
-#include <set>
 #include <span>
 #include <string>
+#include <vector>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 // In each round, every key has one turn, in which it may claim as many jobs as its weight. A turn
 // may span several claims. If one claim wants enough jobs for several rounds, the turns of a round
-// are made that much longer instead, which saves statements.
+// are made that much longer instead.
 //
 // A new key waits for at most one turn of each other key, and goes before the key whose turn has
 // just ended. A key that runs out of jobs leaves, so it saves up no credit.
@@ -31,23 +31,24 @@ public:
 
     // Adds the keys that a search has found, unless they are present.
     void add(std::span<const Value> keys);
-    // Whether the search for keys should go on. It may find two keys per claim that got jobs, which
+    // Whether the search for keys should go on. It may find two keys per turn that got jobs, which
     // bounds the work spent on keys whose due jobs turn out to be locked.
     [[nodiscard]] bool wants_keys() const noexcept {
-        return claims_before_search_ == 0 && order_.size() < max_keys;
+        return turns_before_search_ == 0 && order_.size() < max_keys;
     }
     [[nodiscard]] bool empty() const noexcept { return order_.empty(); }
+    // Returns all keys, or none if there are more than `max`.
+    [[nodiscard]] std::vector<Value> keys(std::size_t max) const;
 
-    struct Turn {
-        Value key;
-        std::size_t count; // from 1 to `wanted`
-    };
-    // Returns the key to claim from, given that `wanted` jobs are needed in all. Requires a key.
-    [[nodiscard]] Turn next(std::size_t wanted);
-    // Records that the key from next() got `count` jobs. It keeps the rest of its turn.
-    void served(std::size_t count);
-    // Removes the key from next(), because it has no more jobs to give for now.
-    void remove();
+    // Divides `wanted` jobs among the next keys, each of which appears once, and moves on as if all
+    // of them will be found. With `one_each`, no key gets more than one job.
+    [[nodiscard]] std::vector<claim::KeyShare> take(std::size_t wanted, bool one_each = false);
+    // Records that a share got jobs.
+    void served() noexcept { turns_before_search_ -= turns_before_search_ > 0 ? 1 : 0; }
+    // Removes a key, if it is present, because it has no more jobs to give for now.
+    void remove(const Value& key);
+    // Gives the next turn to this key.
+    void put_first(const Value& key);
 
 private:
     struct Entry {
@@ -55,15 +56,18 @@ private:
         std::size_t weight;
     };
 
+    void insert(std::list<Entry>::iterator place, const Value& key);
+    void begin_turn(std::size_t wanted);
+
     Weights weights_;
-    std::deque<Entry> order_; // starts with the key of the current or latest turn
-    std::set<Value> present_;
+    std::list<Entry> order_; // starts with the key of the current or latest turn
+    std::map<Value, std::list<Entry>::iterator> entries_;
     std::size_t total_weight_ = 0;
     bool in_turn_ = false;   // the first key has begun its turn
     std::size_t credit_ = 0; // the jobs left in that turn
     std::size_t turns_left_in_round_ = 0;
     std::size_t jobs_per_weight_ = 1; // in this round
-    std::size_t claims_before_search_ = 0;
+    std::size_t turns_before_search_ = 0;
 };
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

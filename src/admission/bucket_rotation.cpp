@@ -1,8 +1,8 @@
-#include "claim/buckets/bucket_rotation.hpp"
+#include "admission/bucket_rotation.hpp"
 
 #include <algorithm>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 void BucketRotation::finish_turn(bool has_more) {
     const Bucket bucket = next();
@@ -33,4 +33,4 @@ bool BucketRotation::contains(Bucket bucket) const {
     return std::ranges::find(turns_, bucket) != turns_.end();
 }
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

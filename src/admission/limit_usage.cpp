@@ -1,14 +1,12 @@
-#include "claim/limits/limit_usage.hpp"
+#include "admission/limit_usage.hpp"
 
 #include "base/value_conversions.hpp"
-
-#include <rowq/limit.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 namespace {
 
@@ -59,4 +57,4 @@ std::vector<SlotShare> decode_shares(std::string_view text) {
     return shares;
 }
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 // The buckets that are known to have due jobs take turns. A bucket leaves when it runs out of jobs,
 // and joins again when a search of the other buckets finds one. Not thread safe.
@@ -39,4 +39,4 @@ private:
     Time next_search_{};
 };
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

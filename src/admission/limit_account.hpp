@@ -1,7 +1,7 @@
 // One subscription's part in the usage of one limit.
 #pragma once
 
-#include "claim/limits/limit_usage.hpp"
+#include "admission/limit_usage.hpp"
 
 #include <rowq/limit.hpp>
 
@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 // Decides how many jobs may start, and what to write to the limit's row for that. A slot whose job
 // has ended is kept for a moment, so a saturated concurrency limit costs no statement per job.
@@ -31,9 +31,10 @@ public:
     // Permission to claim jobs. They count as running until finish_jobs().
     struct Grant {
         std::int64_t jobs = 0;
-        Time retry_at = {};            // if there are no jobs: when to ask again
+        Time retry_at = {};            // if the limit is reached: when to ask again
         Timestamp taken_at = {};       // see TokenBucket::refund()
         std::optional<Rate> rate = {}; // at which its tokens were taken
+        Time next_token = {};          // if there is none: when there will be one, barring refunds
     };
     struct Holder {
         std::int64_t id = 0;
@@ -67,7 +68,8 @@ public:
     void refund(const Grant& grant, std::int64_t count) noexcept;
 
     [[nodiscard]] Update plan(
-        LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs) const;
+        LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs,
+        Duration lead = {}) const;
     // `read_at`: when the row was asked for.
     Grant commit(const Update& update, Time read_at, Time now);
     void fail(Time now) noexcept;
@@ -104,9 +106,10 @@ private:
     Time spare_since_{};     // since when `held_` has exceeded `running_`
     Time no_slots_until_{};  // no further slots are asked for until then
     Time no_tokens_until_{}; // no tokens are asked for until then
+    Time next_token_{};
     Time last_grant_{};
     Time next_renewal_{};
     Time next_retry_{}; // after a failure
 };
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

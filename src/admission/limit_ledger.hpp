@@ -1,26 +1,37 @@
 // Reads and writes the usage of limits in the control tables.
 #pragma once
 
-#include "claim/limits/limit_usage.hpp"
+#include "admission/limit_usage.hpp"
 #include "db/database.hpp"
 #include "sql/limits.hpp"
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 // Identifies a row of usage within its queue: the queue's own, or that of one partition key.
 using LimitBucket = std::int64_t;
 inline constexpr LimitBucket queue_bucket = 0;
+struct AccountId {
+    std::string queue;
+    LimitBucket bucket = queue_bucket;
+
+    auto operator<=>(const AccountId&) const = default;
+};
+
+// Lower-cases a name and trims its trailing spaces, as the usual collations do when they compare.
+[[nodiscard]] std::string folded(std::string_view name);
 // A positive hash of the key. On MySQL it ignores case and trailing spaces, as most columns do.
 [[nodiscard]] LimitBucket key_bucket(db::Kind kind, std::string_view key);
 
-// A row is changed by compare-and-swap, in one statement. No lock outlasts a round trip, so a
+// Rows are changed by compare-and-swap, any number of them in one statement. No lock outlasts a round trip, so a
 // frozen process cannot block others, and waiting for a limit writes nothing.
 //
 // Not thread safe. Methods throw Error if the database fails or refuses.
@@ -32,6 +43,8 @@ public:
         LimitUsage usage = {};                    // without shares that have ended
     };
 
+    using Rows = std::map<AccountId, Row>;
+
     LimitLedger(
         db::Database& database, std::shared_ptr<const sql::LimitSql> statements,
         db::Limits limits = {});
@@ -41,12 +54,14 @@ public:
     [[nodiscard]] const sql::LimitSql& statements() const noexcept { return *sql_; }
     [[nodiscard]] const db::Limits& timeouts() const noexcept { return limits_; }
 
-    [[nodiscard]] Row read(const std::string& queue, LimitBucket bucket);
+    // The result has a row for each of the ids.
+    [[nodiscard]] Rows read(std::span<const AccountId> ids);
+    [[nodiscard]] Row read(const AccountId& id) { return read({&id, 1}).at(id); }
     // Returns the first 10,000 rows of partition keys that are in use.
     [[nodiscard]] std::vector<Row> read_keys(const std::string& queue);
-    // Returns false, and changes nothing, if the row has changed since `before` was read.
-    [[nodiscard]] bool replace(
-        const std::string& queue, LimitBucket bucket, const Row& before, const LimitUsage& usage);
+    // Stores the usage of each row that still has the given version. Returns the others, as they are
+    // now. The rows are locked in the same order everywhere, so two swaps cannot deadlock.
+    [[nodiscard]] Rows swap(const Rows& changed);
 
     // Asks the database whether a HolderLock is held.
     [[nodiscard]] bool is_locked(std::int64_t holder);
@@ -68,4 +83,4 @@ private:
     Time live_until_{};
 };
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

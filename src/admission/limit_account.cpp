@@ -1,11 +1,9 @@
-#include "claim/limits/limit_account.hpp"
-
-#include "claim/limits/token_bucket.hpp"
+#include "admission/limit_account.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::claim {
+namespace rowq::detail::admission {
 
 using namespace std::chrono_literals;
 
@@ -22,7 +20,8 @@ void LimitAccount::set_limit(const Limit& limit) {
 }
 
 std::optional<LimitAccount::Grant> LimitAccount::try_reserve(std::int64_t jobs, Time now) {
-    if (now < no_tokens_until_ && unused_tokens_ == 0) return Grant{.retry_at = no_tokens_until_};
+    if (now < no_tokens_until_ && unused_tokens_ == 0)
+        return Grant{.retry_at = no_tokens_until_, .next_token = next_token_};
     if (limit_.concurrency) {
         const auto spare = verified(now) ? held_ - running_ : 0;
         const bool no_more = now < no_slots_until_;
@@ -32,7 +31,7 @@ std::optional<LimitAccount::Grant> LimitAccount::try_reserve(std::int64_t jobs, 
     }
     if (limit_.rate) return std::nullopt;
     running_ += jobs;
-    return Grant{.jobs = jobs};
+    return Grant{.jobs = jobs, .retry_at = running_ < held_ ? Time{} : no_slots_until_};
 }
 
 void LimitAccount::add_job() noexcept {
@@ -53,7 +52,7 @@ void LimitAccount::refund(const Grant& grant, std::int64_t count) noexcept {
 
 // Running jobs keep their slots even beyond the limit, so that no other job starts in their place.
 LimitAccount::Update LimitAccount::plan(
-    LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs) const {
+    LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs, Duration lead) const {
     const LimitUsage before = usage;
     auto own = std::ranges::find(usage.shares, holder.id, &SlotShare::holder);
     if (own == usage.shares.end()) own = usage.shares.insert(own, {.holder = holder.id});
@@ -64,7 +63,7 @@ LimitAccount::Update LimitAccount::plan(
         update.granted = std::clamp<std::int64_t>(free, 0, update.granted);
     }
     if (limit_.rate) {
-        TokenBucket bucket(*limit_.rate, usage.refilled_at, now);
+        TokenBucket bucket(*limit_.rate, usage.refilled_at, now, lead);
         bucket.refund(unused_tokens_, unused_since_);
         update.refunded = unused_tokens_;
         update.granted = std::min(update.granted, bucket.tokens());
@@ -110,13 +109,12 @@ LimitAccount::Grant LimitAccount::commit(const Update& update, Time read_at, Tim
     // wait is checked after a second, and then at doubling intervals.
     if (update.granted > 0 || last_grant_ == Time{}) last_grant_ = now;
     const auto max_wait = std::max<Time::duration>(now - last_grant_, 1s);
-    no_tokens_until_ = {};
-    if (update.token_wait > Duration::zero())
-        no_tokens_until_ = now + std::min<Time::duration>(update.token_wait, max_wait);
+    next_token_ = update.token_wait > Duration::zero() ? now + update.token_wait : Time{};
+    no_tokens_until_ = std::min(next_token_, now + max_wait);
 
     const Grant grant{
         update.granted, std::max({now, no_slots_until_, no_tokens_until_}), update.planned_at,
-        update.limit.rate};
+        update.limit.rate, next_token_};
     if (update.limit != limit_ || (concurrency && running_ > held_)) invalidate();
     return grant;
 }
@@ -143,4 +141,4 @@ bool LimitAccount::is_idle(Time now) const noexcept {
            now >= std::max(no_slots_until_, no_tokens_until_) + 1s;
 }
 
-} // namespace rowq::detail::claim
+} // namespace rowq::detail::admission

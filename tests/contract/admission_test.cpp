@@ -1,0 +1,241 @@
+// Pauses, limits, fairness and order in combination, and the round trips that they cost.
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
+#include <atomic>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class Admitted : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        require_account(database());
+        session().run(
+            "CREATE INDEX jobs_by_key ON jobs(queue, account, priority, retry_after, id)");
+        console_.emplace(database().url());
+        migrate(*console_, {.table = "jobs"});
+    }
+
+    [[nodiscard]] rowq::Table<void> keyed() const { return jobs({.partition_key = true}); }
+    [[nodiscard]] Admin admin() { return {*console_, keyed()}; }
+
+    // Adds jobs 1, 2, .. with one key per letter.
+    void add_keys(std::string_view letters, const std::string& queue = "q") {
+        for (const char key : letters)
+            add({.id = ++last_id_, .queue = queue, .account = std::string(1, key)});
+    }
+    [[nodiscard]] auto record() {
+        return [this](const std::string&, const Delivery& delivery) {
+            const std::lock_guard lock(mutex_);
+            started_ += (started_.empty() ? "" : " ") + rowq::to_string(delivery.id());
+        };
+    }
+    [[nodiscard]] std::string started() {
+        const std::lock_guard lock(mutex_);
+        return started_;
+    }
+    // The ids of the jobs that are left with all their attempts and no lease.
+    [[nodiscard]] bool eventually_left(const std::string& ids, long long number) {
+        return eventually([&] {
+            return count() == number &&
+                   count("attempt = 1 AND locked_until IS NULL AND id IN (" + ids + ")") == number;
+        });
+    }
+    // Shows that the subscription goes on claiming, and takes nothing else when it does.
+    void run_another_job(const std::string& queue, const std::string& key) {
+        add({.id = ++last_id_, .queue = queue, .account = key});
+        ASSERT_TRUE(eventually([&] { return count("id = " + std::to_string(last_id_)) == 0; }));
+    }
+
+private:
+    std::optional<Broker> console_;
+    long long last_id_ = 0;
+    std::mutex mutex_;
+    std::string started_;
+};
+ROWQ_EVERY_CASE(Admitted);
+
+class AdmittedInOrder : public Admitted {};
+ROWQ_CASES(AdmittedInOrder, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
+
+TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
+    add_keys("aaaa", "slow");
+    add_keys("aaaa", "fast");
+    admin().set_limit({.queue = "slow", .rate = Rate{1, 1h, 2}});
+    auto worker = broker();
+    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).workers(3).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
+    run_another_job("fast", "a");
+    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
+
+    // A process that does not know of the empty bucket gives the job back, once.
+    worker.stop();
+    auto late = broker();
+    late.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
+    late.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::released));
+    run_another_job("fast", "a");
+    EXPECT_TRUE(eventually_left("3, 4", 2));
+    EXPECT_EQ(recorder->count(Event::Kind::released), 1U);
+
+    admin().remove_limit("slow");
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_TRUE(started().ends_with(" 3 4")) << started();
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(AdmittedInOrder, each_ordered_key_has_its_own_rate) {
+    add_keys("aaabbc");
+    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    auto first = broker(), second = broker();
+    for (auto* worker : {&first, &second}) {
+        worker->subscribe(keyed(), "q", record()).ordered_by_key().workers(3).poll_interval(often);
+        worker->start();
+    }
+    ASSERT_TRUE(eventually_left("3", 1)) << recorder->troubles();
+    run_another_job("q", "c");
+    EXPECT_TRUE(eventually_left("3", 1));
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(AdmittedInOrder, an_ordered_key_goes_on_when_its_next_token_is_due) {
+    add_keys("aaaa");
+    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{10, 1s, 1}});
+    auto worker = broker();
+    worker.subscribe(keyed(), "q", record()).ordered_by_key().workers(2).poll_interval(1h).drain();
+    const auto begun = std::chrono::steady_clock::now();
+    worker.run();
+    EXPECT_EQ(started(), "1 2 3 4");
+    EXPECT_GE(std::chrono::steady_clock::now() - begun, 300ms);
+}
+
+TEST_P(AdmittedInOrder, a_limit_that_cannot_be_enforced_stops_only_its_own_group) {
+    add_keys("a", "limited");
+    admin().set_limit({.queue = "limited", .per_key = true, .rate = Rate{1, 1h}});
+    auto worker = broker();
+    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
+    worker.start();
+    run_another_job("other", "a");
+    EXPECT_TRUE(eventually_left("1", 1));
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "no partition key"));
+
+    // The order of the group meets any concurrency.
+    admin().set_limit({.queue = "limited", .per_key = true, .concurrency = 1});
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(AdmittedInOrder, the_jobs_of_a_paused_group_are_not_claimed) {
+    add_keys("aa", "paused");
+    add_keys("aa", "busy");
+    admin().pause("paused");
+    auto worker = broker();
+    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).workers(2).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_left("1, 2", 2)) << recorder->troubles();
+    run_another_job("busy", "a");
+    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
+    admin().resume("paused");
+    EXPECT_TRUE(eventually([&] { return started() == "3 4 5 1 2"; })) << started();
+}
+
+TEST_P(Admitted, a_custom_claim_keeps_to_a_limit_per_key) {
+    add_keys("aaaaabb");
+    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    auto worker = broker();
+    worker.subscribe(keyed(), "q", record())
+        .unordered_keys()
+        .sql({.claim = "SELECT id FROM jobs ORDER BY id DESC LIMIT {limit}"})
+        .poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_left("1, 2, 3", 3)) << started() << recorder->troubles();
+    run_another_job("q", "c");
+    EXPECT_EQ(started(), "7 6 5 4 8");
+}
+
+// Otherwise the second job of a key would occupy a slot while it waits for the first.
+TEST_P(Admitted, the_slots_of_a_queue_go_to_different_keys) {
+    for (int id = 0; id < 60; ++id) add_keys(std::string(1, static_cast<char>('A' + id % 26)));
+    add_keys("xxxxxxyyyyyyz");
+    admin().set_limit({.queue = "q", .concurrency = 3});
+    Gate gate;
+    std::atomic<int> waiting = 0;
+    auto worker = broker();
+    const auto handler = [&](const std::string&, const Delivery& delivery) {
+        if (std::get<std::int64_t>(delivery.id()) <= 60) return;
+        ++waiting;
+        gate.wait();
+    };
+    worker.subscribe(keyed(), "q", handler).workers(8).poll_interval(often);
+    worker.start();
+    EXPECT_TRUE(eventually([&] { return waiting == 3; }));
+    gate.open();
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+class FeatureRoundTrips : public Admitted {
+protected:
+    // Runs 3,000 jobs with 64 workers. `key` is an SQL expression of the id.
+    [[nodiscard]] double per_job(
+        const std::string& key, const std::function<void(Subscription)>& configure) {
+        constexpr int jobs = 3'000;
+        insert_range(session(), 1, jobs);
+        session().run("UPDATE jobs SET account = " + key + " WHERE queue = 'q' AND id <= 3000");
+        RelayTo relay(database());
+        Broker worker(relay.url(), options());
+        std::atomic<int> runs = 0, trips = 0;
+        const auto handler = [&](const std::string&) {
+            const int run = ++runs;
+            if (run == 500) trips -= relay.round_trips();
+            if (run == 2'500) trips += relay.round_trips();
+            if (run == jobs) worker.request_stop();
+        };
+        configure(worker.subscribe(keyed(), "q", handler).workers(64));
+        worker.run();
+        EXPECT_EQ(recorder->troubles(), "");
+        return trips / 2'000.0;
+    }
+
+    // One claim per key took at least one round trip per job, and limits per key five more.
+    static constexpr double max_per_job = 0.25;
+};
+ROWQ_CASES(FeatureRoundTrips, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(FeatureRoundTrips, of_fairness) {
+    for (const char* key : {"id % 10", "id % 1000", "id"})
+        EXPECT_LE(per_job(key, [](Subscription s) { s.fair(); }), max_per_job) << key;
+}
+
+TEST_P(FeatureRoundTrips, of_fairness_beside_keys_with_delayed_jobs) {
+    insert_range(session(), 10'001, 15'000);
+    session().run("UPDATE jobs SET retry_after = " + literal(far_future));
+    EXPECT_LE(per_job("id % 100", [](Subscription s) { s.fair(); }), max_per_job);
+}
+
+TEST_P(FeatureRoundTrips, of_the_limits_of_a_queue) {
+    admin().set_limit({.queue = "q", .concurrency = 5'000, .rate = Rate{100'000, 1s}});
+    EXPECT_LE(per_job("id", [](Subscription) {}), max_per_job);
+}
+
+TEST_P(FeatureRoundTrips, of_limits_per_key) {
+    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 5, .rate = Rate{100, 1s}});
+    EXPECT_LE(per_job("id % 1000", [](Subscription) {}), max_per_job);
+    EXPECT_LE(per_job("id % 1000", [](Subscription s) { s.fair(); }), max_per_job);
+}
+
+}} // namespace rowq::test

@@ -43,7 +43,7 @@ void withdraw_requests(const JobTables& tables, const Id& id) {
 }
 
 CancelResult request_and_wait(
-    const Target& target, control::JobCanceller& canceller, Effect effect,
+    const Target& target, const control::JobCanceller& canceller, Effect effect,
     const control::JobCanceller::Attempt& job, std::chrono::milliseconds wait) {
     using std::chrono::milliseconds, std::chrono::steady_clock;
     constexpr milliseconds retry_interval{50};
@@ -55,12 +55,8 @@ CancelResult request_and_wait(
     const auto start = steady_clock::now();
     for (;;) {
         const auto waited = std::chrono::floor<milliseconds>(steady_clock::now() - start);
-        const auto result = canceller.attempt(job.id, job.fingerprint, target.now + waited).result;
-        if (result != CancelResult::requested) {
-            shared.remove_request(request.id);
-            return result;
-        }
-        if (waited >= wait) return result;
+        const auto result = canceller.complete(request, shared, target.now + waited);
+        if (result != CancelResult::requested || waited >= wait) return result;
         std::this_thread::sleep_for(std::min(retry_interval, wait - waited));
     }
 }
@@ -83,7 +79,7 @@ CancelResult cancel_job(
     if (!id) return CancelResult::not_found;
     const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
     const auto view = view_with_job(tables, *id, effect);
-    control::JobCanceller canceller(
+    const control::JobCanceller canceller(
         target.database, view, effect, target.database.lock_limits(default_lock_timeout));
     const auto job = canceller.attempt(*id, 0, target.now);
     if (job.result != CancelResult::requested) {

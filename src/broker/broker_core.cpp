@@ -1,15 +1,16 @@
 // Starts and stops the subscriptions of a broker.
 #include "broker/broker_core.hpp"
 
-#include "broker/health_rules.hpp"
-#include "broker/pool_size.hpp"
 #include "broker/signal_guard.hpp"
 #include "claim/callback_scope.hpp"
 #include "claim/open_queue.hpp"
 #include "control/registry.hpp"
 #include "query/server_clock.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <future>
 #include <utility>
 
 namespace rowq::detail {
@@ -26,6 +27,35 @@ constexpr std::chrono::milliseconds release_timeout{3'000};
 
 // Caps the grace period, so that computing the shutdown deadline cannot overflow.
 constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
+
+// Connections for settlements, lease renewals and publishing, in addition to those for claims.
+constexpr std::size_t spare_connections = 2;
+
+// The pool size at which no worker has to wait for a connection. With file locks, as on SQLite, no
+// claim holds a connection.
+std::size_t needed_connections(
+    const std::deque<consume::SubscriptionConfig>& subscriptions, bool has_file_locks) noexcept {
+    // Subscriptions that hold no connection while a handler runs add at most this many.
+    constexpr std::size_t max_shared = 8;
+    constexpr std::size_t for_claims = 2;
+    constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
+    std::size_t held = 0;                          // connections that are held while handlers run
+    std::size_t shared = 0;
+    for (const auto& config : subscriptions) {
+        const ClaimStrategy strategy = config.table.strategy();
+        if (has_file_locks || (strategy == ClaimStrategy::lease && !config.handler.writes)) {
+            shared += for_claims;
+        } else if (strategy == ClaimStrategy::advisory && config.handler.call_batch) {
+            held +=
+                config.max_running() *
+                std::min(config.options->batch.value_or(max_advisory_batch), max_advisory_batch);
+        } else {
+            held += config.reads_one_fifo_group() ? 1 : config.max_running();
+            if (strategy == ClaimStrategy::lease) held += for_claims;
+        }
+    }
+    return spare_connections + held + std::min(shared, max_shared);
+}
 
 // Marks calls to the user's observer as callbacks, so that a stop() from one does not block.
 class ScopedObserver final : public Observer {
@@ -64,7 +94,7 @@ BrokerConfig checked(BrokerConfig options) {
 
 db::Options database_options(const BrokerConfig& options) {
     db::Options result;
-    result.pool_size = options.pool_size == 0 ? broker::spare_connections : options.pool_size;
+    result.pool_size = options.pool_size == 0 ? spare_connections : options.pool_size;
     result.connect_timeout = options.connect_timeout;
     result.statement_timeout = options.statement_timeout;
     result.dialect = options.dialect;
@@ -78,24 +108,27 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
     : options_(checked(options)),
       database_(db::open_database(url, database_options(options_))),
       notifier_(std::make_shared<notify::Notifier>(
-          *database_, !options.dialect || options.dialect->has_notifications())) {
-    if (options_.uses_database_clock) options_.clock = query::server_clock(database_);
+          runtime_, *database_, !options.dialect || options.dialect->has_notifications())),
+      stopper_(runtime_, [this](auto) {
+          stop_and_wait();
+          return runtime::never;
+      }) {
+    if (options_.uses_database_clock) options_.clock = query::server_clock(database_, runtime_);
 }
 
 BrokerCore::~BrokerCore() {
     stop_and_wait();
-    std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
-    if (stopper_.joinable()) stopper_.join();
+    stopper_.stop();
     // These call into the consumers, so they must stop before the consumers are destroyed.
-    timeouts_.reset();
-    control_.reset();
+    timeouts_.clear();
+    schedules_.runners().clear();
+    for (auto& agent : agents_) agent.stop();
     retention_.reset();
     if (monitor_) monitor_->stop();
     // Consumers wake each other, so join all of them before destroying any.
     for (const auto& consumer : consumers_) consumer->join();
     consumers_.clear();
     settler_.reset();
-    renewer_.reset();
     monitor_.reset();
     notifier_->finish();
     database_->close();
@@ -123,7 +156,6 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
             ErrorCode::already_subscribed);
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
-    if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock);
     const auto& added = subscriptions_.emplace_back(std::move(config));
     queues_.emplace(added.table.name(), added.queue);
 }
@@ -158,7 +190,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer, options_.middleware, *monitor_, *settler_, *renewer_, threads_,
+            *options_.observer, options_.middleware, *monitor_, *settler_, runtime_, threads_,
             idle_workers_, [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
         pools.get_or_create(config.options->worker_pool));
@@ -175,9 +207,8 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::running ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
-    if (options_.pool_size == 0)
-        database_->reserve(
-            broker::needed_connections(subscriptions_, database_->file_locks() != nullptr));
+    connections_ = 0;
+    add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     consume::SharedPools pools;
@@ -185,18 +216,13 @@ void BrokerCore::start() {
         config.table = control::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
     }
-    retention_.emplace(*database_, opened);
-    schedules_.open(*database_, *notifier_, options_, subscriptions_);
-    const broker::Consumers none;
-    control_.emplace(*database_, options_.remote_control ? opened : none, schedules_.runners());
+    open_services(opened);
     consumers_ = std::move(opened);
-    router_.emplace(*database_, *options_.observer, consumers_);
+    router_.emplace(runtime_, *database_, *options_.observer, consumers_);
     started_ = true;
     try {
-        const auto has_timeout = [](const auto& config) {
-            return config.options->timeout.has_value();
-        };
-        if (std::ranges::any_of(subscriptions_, has_timeout)) timeouts_.emplace(consumers_);
+        stopper_.start(runtime::never); // starts the runtime's thread, so no later start can fail
+        for (auto& service : timeouts_) service.start();
         router_->listen();
         pools.start();
         for (std::size_t i = 0; i < consumers_.size(); ++i) {
@@ -214,8 +240,61 @@ void BrokerCore::start() {
     }
     state_ = State::running;
     router_->start_polling();
-    control_->start();
-    retention_->start();
+    for (auto& agent : agents_) agent.start();
+    for (auto& runner : schedules_.runners()) runner.service().start();
+    if (retention_->has_work()) retention_->service().start();
+}
+
+void BrokerCore::add_connections(std::size_t count) {
+    if (options_.pool_size == 0) database_->reserve(connections_ += count);
+}
+
+// The pool grows by the connections that services can occupy, so that blocked services take none
+// from each other, or from settlements and lease renewals.
+void BrokerCore::open_services(const broker::Consumers& consumers) try {
+    const auto grow_pool = [this](std::size_t count) {
+        if (database_->pool() != nullptr) add_connections(count);
+    };
+    if (retention_.emplace(runtime_, consumers).has_work()) grow_pool(1);
+    schedules_.open(
+        runtime_, *database_, *notifier_, options_, subscriptions_, [this](std::string_view table) {
+            const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+            return agent == agents_.end() || agent->has_control_tables();
+        });
+    std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
+    for (const auto& consumer : consumers) {
+        if (options_.remote_control)
+            by_table[consumer->config().table.name()].push_back(consumer.get());
+        if (!consumer->config().options->timeout) continue;
+        timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {
+            return supervisor.check_timeouts(now);
+        });
+    }
+    for (auto& [name, subscribers] : by_table) try {
+            agents_.emplace_back(runtime_, std::move(subscribers), grow_pool);
+        } catch (const Error& error) {
+            throw error.at(name, "");
+        }
+} catch (...) {
+    agents_.clear();
+    timeouts_.clear();
+    throw;
+}
+
+// If the services do not end soon, aborts all calls to the database, so call it after everything
+// else that uses the database has stopped.
+void BrokerCore::stop_services() {
+    const auto deadline = runtime::Time::clock::now() + std::chrono::seconds(1);
+    std::vector<std::future<void>> signed_off;
+    for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
+    bool ended = retention_->service().wait(deadline);
+    for (const auto& one : signed_off)
+        ended = ended && one.wait_until(deadline) == std::future_status::ready;
+    if (!ended) database_->set_shutdown_deadline(deadline);
+    database_->close();
+    for (auto& agent : agents_) agent.stop();
+    retention_->service().stop();
+    for (auto& runner : schedules_.runners()) runner.service().stop();
 }
 
 void BrokerCore::run() {
@@ -227,8 +306,7 @@ void BrokerCore::run() {
 
 void BrokerCore::stop() {
     if (!claim::CallbackScope::active()) return stop_and_wait();
-    std::call_once(
-        stopper_started_, [this] { stopper_ = std::thread([this] { stop_and_wait(); }); });
+    stopper_.start();
 }
 
 void BrokerCore::stop_and_wait() {
@@ -245,9 +323,9 @@ void BrokerCore::stop_and_wait() {
         if (!running) return;
     }
     request_stop();
-    control_->announce_shutdown();
-    retention_->request_stop();
-    schedules_.request_stop();
+    for (auto& agent : agents_) agent.announce_shutdown();
+    retention_->service().request_stop();
+    for (auto& runner : schedules_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
@@ -268,10 +346,7 @@ void BrokerCore::stop_and_wait() {
     if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
     router_->stop();
     notifier_->finish();
-    control_->stop();
-    retention_->stop();
-    database_->close();
-    schedules_.join();
+    stop_services();
     state_ = State::stopped;
     options_.observer->on({.kind = Event::Kind::stopped, .count = released});
 }
@@ -303,10 +378,33 @@ Health BrokerCore::health() const {
     Health health{.state = state_};
     if (const auto* pool = database_->pool())
         health.pool = {pool->size(), pool->in_use(), pool->waiting()};
-    if (!started_) return broker::judged(std::move(health), {}, "");
-    std::vector<consume::Consumer::Status> statuses;
-    for (const auto& consumer : consumers_) statuses.push_back(consumer->status());
-    return broker::judged(std::move(health), statuses, control_->error());
+    auto& problems = health.problems;
+    health.live = health.state != Health::State::stopped;
+    if (health.state != Health::State::running)
+        problems.push_back(fmt::format("the broker is {}", to_string(health.state)));
+    if (!started_) return health;
+    std::vector<consume::Consumer::Status> consumers;
+    for (const auto& consumer : consumers_) consumers.push_back(consumer->status());
+    std::map<std::string_view, std::size_t> stuck_by_pool;
+    for (const auto& status : consumers)
+        stuck_by_pool[status.health.worker_pool] += status.stuck_workers;
+    for (const auto& status : consumers) {
+        const auto& one = health.subscriptions.emplace_back(status.health);
+        if (status.blocked ||
+            (status.pool_size > 0 && stuck_by_pool[one.worker_pool] >= status.pool_size)) {
+            health.live = false;
+            problems.push_back(
+                fmt::format("{} is blocked by stuck jobs: restart the process", one.subscription));
+        }
+        if (!one.error.empty())
+            problems.push_back(fmt::format("{} cannot claim: {}", one.subscription, one.error));
+    }
+    for (const auto& agent : agents_) {
+        if (const auto error = agent.error(); !error.empty())
+            problems.push_back(fmt::format("cannot check for pauses: {}", error));
+    }
+    health.ready = problems.empty();
+    return health;
 }
 
 void BrokerCore::stop_if_drained() noexcept {

@@ -2,22 +2,22 @@
 #pragma once
 
 #include "broker/broker_schedules.hpp"
-#include "broker/control_agent.hpp"
-#include "broker/retention_agent.hpp"
-#include "broker/timeout_monitor.hpp"
+#include "broker/retention.hpp"
+#include "broker/table_agent.hpp"
 #include "broker/wake_router.hpp"
-#include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "consume/consumer.hpp"
 #include "control/registration_check.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "notify/notifier.hpp"
+#include "runtime/service.hpp"
 
 #include <rowq/broker.hpp>
 
 #include <atomic>
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -25,7 +25,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -70,22 +69,24 @@ private:
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
         const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
         consume::SharedPools& pools);
+    void open_services(const broker::Consumers& consumers);
+    void stop_services();
+    void add_connections(std::size_t count);
     void stop_and_wait();
     void stop_if_drained() noexcept;
 
     db::OwningProcess process_;
+    const runtime::Runtime runtime_;
     BrokerConfig options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<notify::Notifier> notifier_;
     EventFd stop_requested_; // also set by the signal handler
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
-    std::unique_ptr<claim::LeaseRenewer> renewer_;
     ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
-    std::once_flag stopper_started_;
-    std::thread stopper_;   // performs a stop() that a callback asked for
+    std::atomic<std::size_t> connections_ = 0; // the automatic size of the pool
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
     std::mutex mutex_;      // guards the members below
     std::atomic<State> state_ = State::starting; // health() reads it without the mutex
@@ -93,11 +94,12 @@ private:
     std::deque<consume::SubscriptionConfig> subscriptions_;
     broker::Consumers consumers_;                                    // never changed once started
     std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
+    std::optional<broker::WakeRouter> router_;                       // set before started_
+    std::list<broker::TableAgent> agents_;                           // set before started_
     broker::BrokerSchedules schedules_;
-    std::optional<broker::WakeRouter> router_;    // set before started_
-    std::optional<broker::ControlAgent> control_; // set before started_
-    std::optional<broker::TimeoutMonitor> timeouts_;
-    std::optional<broker::RetentionAgent> retention_;
+    std::list<runtime::Service> timeouts_;
+    std::optional<broker::Retention> retention_;
+    runtime::Service stopper_; // performs a stop() that a callback asked for
 };
 
 } // namespace rowq::detail

@@ -4,6 +4,8 @@
 #include "cron/schedule_changes.hpp"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
 
 namespace rowq::detail::broker {
@@ -23,8 +25,9 @@ void BrokerSchedules::declare(Table table, Schedule schedule) {
 }
 
 void BrokerSchedules::open(
-    db::Database& database, notify::Notifier& notifier, const BrokerConfig& options,
-    const std::deque<consume::SubscriptionConfig>& subscriptions) {
+    const runtime::Runtime& runtime, db::Database& database, notify::Notifier& notifier,
+    const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
+    const std::function<bool(std::string_view table)>& may_have_control_tables) {
     runners_.clear();
     if (!options.remote_control && !declared_.empty())
         throw Error(
@@ -36,28 +39,51 @@ void BrokerSchedules::open(
     const auto drains = [](const auto& config) { return config.options->drain; };
     if (!options.remote_control || std::ranges::any_of(subscriptions, drains)) return;
 
-    std::map<std::string, const Table*> tables;
-    for (const auto& [name, declared] : declared_) tables.emplace(name, &declared.table);
-    for (const auto& config : subscriptions) {
-        auto& chosen = tables[config.table.name()];
-        if (chosen == nullptr || !chosen->has(Role::payload)) chosen = &config.table;
-    }
-    for (const auto& entry : tables) {
-        const Table& table = *entry.second;
-        const auto enqueued = [&table, &notifier](std::string_view queue) {
-            wake_process(table.name(), queue);
-            notifier.schedule(table.name(), queue);
+    std::set<std::string> tables;
+    for (const auto& [name, declared] : declared_) tables.insert(name);
+    for (const auto& config : subscriptions) tables.insert(config.table.name());
+    for (const auto& table : tables) {
+        cron::ScheduleRunner::Callbacks callbacks;
+        callbacks.may_have_schedules = [=] { return may_have_control_tables(table); };
+        callbacks.description = [this, table, &subscriptions](const auto& one) -> const Table& {
+            return description(table, one, subscriptions);
         };
-        const auto warn = [&table, &options](std::string_view text) {
+        callbacks.enqueued = [table, &notifier](std::string_view queue) {
+            wake_process(table, queue);
+            notifier.schedule(table, queue);
+        };
+        callbacks.warn = [table, &options](std::string_view text) {
             options.observer->on(
                 {.kind = Event::Kind::warning,
-                 .subscription = table.name(),
-                 .table = table.name(),
+                 .subscription = table,
+                 .table = table,
                  .text = text});
         };
-        runners_.emplace_back(
-            database, *options.clock, table, cron::ScheduleRunner::Callbacks{enqueued, warn});
+        runners_.emplace_back(runtime, database, *options.clock, table, std::move(callbacks));
     }
+}
+
+// Descriptions of one table may differ. Among those that have the columns for the schedule, prefers
+// the one that it was declared with, then that of its queue's subscription, then the fullest.
+const Table& BrokerSchedules::description(
+    const std::string& table, const Schedule& schedule,
+    const std::deque<consume::SubscriptionConfig>& subscriptions) const {
+    std::map<std::tuple<bool, int, std::size_t>, const Table*> ranked;
+    const auto consider = [&](const Table& one, int closeness) {
+        const bool fits = one.has(Role::payload) &&
+                          one.has(Role::queue) != schedule.queue.empty() &&
+                          (!schedule.priority || one.has(Role::priority)) &&
+                          (!schedule.partition_key || one.keyed()) &&
+                          (schedule.headers.empty() || one.has(Role::headers));
+        ranked.try_emplace({fits, closeness, one.columns().size()}, &one);
+    };
+    if (const auto found = declared_.find(table); found != declared_.end())
+        consider(found->second.table, found->second.schedules.contains(schedule.name) ? 3 : 1);
+    for (const auto& config : subscriptions) {
+        if (config.table.name() == table)
+            consider(config.table, config.queue == schedule.queue ? 2 : 0);
+    }
+    return *ranked.rbegin()->second;
 }
 
 void BrokerSchedules::store(db::Database& database, const Declared& declared) try {
@@ -72,14 +98,6 @@ void BrokerSchedules::store(db::Database& database, const Declared& declared) tr
         }
 } catch (const Error& error) {
     throw error.at(declared.table.name(), "");
-}
-
-void BrokerSchedules::request_stop() noexcept {
-    for (auto& runner : runners_) runner.request_stop();
-}
-
-void BrokerSchedules::join() {
-    for (auto& runner : runners_) runner.join();
 }
 
 } // namespace rowq::detail::broker

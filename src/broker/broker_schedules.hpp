@@ -14,8 +14,7 @@
 
 namespace rowq::detail::broker {
 
-// Not thread safe. The ControlAgent's thread polls the runners, from after open() until before
-// join().
+// Not thread safe.
 class BrokerSchedules {
 public:
     // Throws `invalid_config` if the schedule is invalid or its name has been declared.
@@ -25,12 +24,11 @@ public:
     // its table or cannot be stored; it may then be called again. The arguments must outlive this
     // object.
     void open(
-        db::Database& database, notify::Notifier& notifier, const BrokerConfig& options,
-        const std::deque<consume::SubscriptionConfig>& subscriptions);
+        const runtime::Runtime& runtime, db::Database& database, notify::Notifier& notifier,
+        const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
+        const std::function<bool(std::string_view table)>& may_have_control_tables);
 
     [[nodiscard]] std::list<cron::ScheduleRunner>& runners() noexcept { return runners_; }
-    void request_stop() noexcept; // may be called while the runners are polled
-    void join();
 
 private:
     struct Declared {
@@ -39,6 +37,9 @@ private:
     };
 
     static void store(db::Database& database, const Declared& declared);
+    [[nodiscard]] const Table& description(
+        const std::string& table, const Schedule& schedule,
+        const std::deque<consume::SubscriptionConfig>& subscriptions) const;
 
     std::map<std::string, Declared> declared_; // by the table's name
     std::list<cron::ScheduleRunner> runners_;

@@ -1,8 +1,7 @@
-// The shared polling thread. It ticks four times a second, however many subscriptions there are.
+// The poller ticks four times a second, however many subscriptions there are.
 #include "broker/idle_poller.hpp"
 
 #include "base/value_conversions.hpp"
-#include "broker/failover_probe.hpp"
 #include "claim/schema_tracker.hpp"
 #include "db/pool.hpp"
 
@@ -31,7 +30,7 @@ constexpr auto min_change_interval = 50ms;
 constexpr auto table_lock_timeout = 100ms;
 
 // Keeps stale planner statistics from slowing down the tables that have a backlog.
-void refresh_statistics(db::Database& database, const Consumers& consumers) {
+runtime::Time refresh_statistics(db::Database& database, const Consumers& consumers) {
     std::set<std::string_view> seen;
     for (const auto& consumer : consumers) try {
             const auto& queue = consumer->queue();
@@ -42,6 +41,7 @@ void refresh_statistics(db::Database& database, const Consumers& consumers) {
         } catch (const std::exception&) {
             continue; // autovacuum does the same, only later
         }
+    return runtime::never;
 }
 
 void report_recovery(db::Database& database, Observer& observer) {
@@ -60,36 +60,54 @@ void report_recovery(db::Database& database, Observer& observer) {
 } // namespace
 
 IdlePoller::IdlePoller(
-    db::Database& database, Observer& observer, const Consumers& consumers,
-    std::unique_ptr<db::CommitWatcher> changes)
+    const runtime::Runtime& runtime, db::Database& database, Observer& observer,
+    const Consumers& consumers, std::unique_ptr<db::CommitWatcher> changes)
     : database_(database),
       observer_(observer),
       consumers_(consumers),
       changes_(std::move(changes)),
-      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+      next_tick_(Time::clock::now() + tick),
+      statistics_(runtime, [this](Time) { return refresh_statistics(database_, consumers_); }),
+      polling_(runtime, [this](Time now) { return step(now); }) {
+    polling_.start(changes_ ? Time() : next_tick_);
+}
 
-void IdlePoller::run(const std::stop_token& stop) {
-    const std::stop_callback end(stop, [this] { stopped_.set(); });
-    const int descriptor = changes_ ? changes_->descriptor() : -1;
-    FailoverProbe failover(database_);
-    auto next_tick = EventFd::Time::clock::now() + tick;
-    for (unsigned ticks = 0;;) {
-        const bool notified = stopped_.wait(descriptor, next_tick);
-        if (stop.stop_requested()) return;
-        if (changes_ && changes_->poll()) poll_tables(true);
-        const auto now = EventFd::Time::clock::now();
-        if (now >= next_tick) {
-            for (const auto& consumer : consumers_) consumer->release_stale();
-            if (failover.poll(now)) {
-                for (const auto& consumer : consumers_) consumer->wake();
-            }
-            report_recovery(database_, observer_);
-            poll_tables(false);
-            if (++ticks % 4 == 0) refresh_statistics(database_, consumers_);
-            next_tick = now + tick;
-        }
-        if (notified) stopped_.wait(-1, now + min_change_interval);
+// If commits can be watched, the step itself waits for one or for the next tick.
+IdlePoller::Time IdlePoller::step(Time now) {
+    bool notified = false;
+    if (changes_) {
+        const std::stop_callback end(polling_.stop_token(), [this] { stopped_.set(); });
+        notified = stopped_.wait(changes_->descriptor(), next_tick_);
+        if (polling_.stopping()) return runtime::never;
+        if (changes_->poll()) poll_tables(true);
+        now = Time::clock::now();
     }
+    if (now >= next_tick_) {
+        next_tick_ = now + tick;
+        for (const auto& consumer : consumers_) consumer->release_stale();
+        if (was_read_only(now)) {
+            for (const auto& consumer : consumers_) consumer->wake();
+        }
+        report_recovery(database_, observer_);
+        poll_tables(false);
+        if (++ticks_ % 4 == 0) statistics_.start();
+    }
+    if (!changes_) return next_tick_;
+    return notified ? now + min_change_interval : now;
+}
+
+// Whether the server was read-only since the last probe. An idle broker has to ask, on an idle
+// connection, because it never writes.
+bool IdlePoller::was_read_only(Time now) {
+    auto* const pool = database_.pool();
+    if (pool == nullptr || now < last_probe_ + 3s) return false;
+    if (const auto connection = pool->try_acquire_idle()) {
+        const std::array calls{query::bind(read_only_.value(), {})};
+        // Errors are ignored: the next claim or poll reports them.
+        const auto answer = connection->try_run({calls, {.limits = {.response = 1s}}});
+        if (!answer.error && answer.results.front().rows() > 0) pool->report_read_only();
+    }
+    return pool->last_read_only() >= std::exchange(last_probe_, now);
 }
 
 // Checks for due jobs. When one subscription's poll is due, the same query also checks the queues

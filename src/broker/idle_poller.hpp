@@ -4,26 +4,25 @@
 #include "base/event_fd.hpp"
 #include "consume/consumer.hpp"
 #include "db/commit_watcher.hpp"
+#include "runtime/service.hpp"
 
 #include <memory>
-#include <stop_token>
-#include <thread>
 #include <vector>
 
 namespace rowq::detail::broker {
 
 using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 
-// One thread sends one statement per table for all of its queues, so a thousand idle subscriptions
+// Sends one statement per table for all of its queues, so a thousand idle subscriptions
 // cost little more than one. It also has consumers release prefetched jobs that have gone stale,
-// and reports when the pool has reconnected.
+// notices a failover, and reports when the pool has reconnected.
 class IdlePoller {
 public:
     // `consumers` must outlive this object and not change. `changes` signals writes by other
     // processes, and may be null.
     IdlePoller(
-        db::Database& database, Observer& observer, const Consumers& consumers,
-        std::unique_ptr<db::CommitWatcher> changes);
+        const runtime::Runtime& runtime, db::Database& database, Observer& observer,
+        const Consumers& consumers, std::unique_ptr<db::CommitWatcher> changes);
 
 private:
     struct Request {
@@ -31,7 +30,10 @@ private:
         consume::Consumer::WakeEpoch epoch;
     };
 
-    void run(const std::stop_token& stop);
+    using Time = runtime::Time;
+
+    [[nodiscard]] Time step(Time now);
+    [[nodiscard]] bool was_read_only(Time now);
     void poll_tables(bool database_changed);
     void poll_table(const std::vector<Request>& requests);
 
@@ -40,7 +42,12 @@ private:
     const Consumers& consumers_;
     std::unique_ptr<db::CommitWatcher> changes_;
     EventFd stopped_;
-    std::jthread thread_; // declared last, because it uses the other members
+    const std::optional<sql::Statement> read_only_ = sql::dialect_for(database_.kind()).read_only();
+    Time last_probe_ = Time::clock::now();
+    Time next_tick_;
+    unsigned ticks_ = 0;
+    runtime::Service statistics_;
+    runtime::Service polling_;
 };
 
 } // namespace rowq::detail::broker

@@ -67,8 +67,4 @@ void LimitAgent::check_enforceable() const {
     if (problem_) throw Error(*problem_);
 }
 
-void LimitAgent::prune() {
-    if (available_) store_.prune_usage();
-}
-
 } // namespace rowq::detail::broker

@@ -28,8 +28,6 @@ public:
     [[nodiscard]] control::Directives read_with_directives(control::SharedState& shared, Time now);
     // Throws `invalid_config` if a subscription cannot enforce one of its limits.
     void check_enforceable() const;
-    // Deletes the usage that has expired, such as that of partition keys without jobs.
-    void prune();
 
 private:
     void apply(std::span<const Limit> limits);

@@ -1,5 +1,10 @@
 #include "broker/table_agent.hpp"
 
+#include "base/uuid.hpp"
+#include "base/value_conversions.hpp"
+#include "base/version.hpp"
+#include "base/worker_name.hpp"
+#include "control/heartbeat.hpp"
 #include "control/job_canceller.hpp"
 #include "control/registration.hpp"
 
@@ -12,48 +17,176 @@
 
 namespace rowq::detail::broker {
 
+using namespace std::chrono_literals;
+
 namespace {
 
 // How often to look for control tables that do not exist yet.
 constexpr std::chrono::seconds search_interval{3};
 constexpr std::chrono::minutes pruning_interval{1};
 
-// Bounds the time for completing requests, so that the next directives are read on time.
-constexpr std::chrono::milliseconds max_completion_time{250};
+// One for each of the agent's five services, and one for the table's schedules.
+constexpr std::size_t agent_connections = 6;
 
-// The statements must give up soon, because one thread runs them all.
-constexpr std::chrono::milliseconds agent_lock_timeout{500};
-constexpr std::chrono::milliseconds agent_response_timeout{5'000};
-
+// The statements give up soon, to free their connections and to try again on other ones.
 db::Limits agent_limits(const db::Database& database) {
-    auto limits = database.lock_limits(agent_lock_timeout);
-    limits.response = std::min(limits.response, agent_response_timeout);
+    auto limits = database.lock_limits(500ms);
+    limits.response = std::min(limits.response, 5'000ms);
     return limits;
+}
+
+const consume::Consumer& with_queue_column(const std::vector<consume::Consumer*>& consumers) {
+    const auto found = std::ranges::find_if(
+        consumers, [](const auto* one) { return one->config().table.has(Role::queue); });
+    return found == consumers.end() ? *consumers.front() : **found;
+}
+
+// Heartbeats store only differences between times, so any clock will do.
+Timestamp as_wall_time(runtime::Time time) {
+    return Timestamp(std::chrono::floor<Timestamp::duration>(time.time_since_epoch()));
+}
+
+WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
+    constexpr std::size_t max_running = 1'000, max_undecodable = 100;
+    const auto& table = consumer.queue().table;
+    const auto status = consumer.status();
+    WorkerSubscription described{
+        .queue = consumer.config().queue,
+        .all_queues = consumer.config().table.all_groups(),
+        .workers = status.health.workers,
+        .busy = status.health.busy,
+        .paused = status.health.paused,
+        .fifo_order = std::string(table.fifo() ? to_string(table.fifo_order()) : ""),
+        .ordered_by_key = table.ordered_by_key(),
+        .dead_letter = consumer.queue().dead_letter,
+        .filter = consumer.config().options->custom.where,
+        .error = status.health.error,
+        .undecodable = status.skipped,
+        .unordered_keys = table.keyed() && !table.serializes_keys(),
+        .fair = table.fair(),
+        .worker_pool = status.health.worker_pool};
+    for (const auto& started : status.started) {
+        const auto& job = consume::as_job(started);
+        if (!job.ran() || job.lost()) continue;
+        const auto& queue = described.all_queues ? job.content.queue : described.queue;
+        described.running.push_back({job.id(), queue, as_wall_time(job.started_at()), job.stuck()});
+    }
+    std::ranges::sort(described.running, {}, &RunningJob::started_at);
+    if (described.running.size() > max_running) described.running.resize(max_running);
+    if (described.undecodable.size() > max_undecodable)
+        described.undecodable.resize(max_undecodable);
+    return described;
 }
 
 } // namespace
 
-TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
+TableAgent::TableAgent(
+    const runtime::Runtime& runtime, std::vector<consume::Consumer*> consumers,
+    std::function<void(std::size_t)> add_connections)
     : consumers_(std::move(consumers)),
-      shared_(queue_.database, queue_.table.name(), agent_limits(queue_.database)),
-      unique_keys_(
-          queue_.database, consumers_.front()->config().table, queue_.clock,
-          agent_limits(queue_.database),
-          [this](const std::string& queue) { wake_process(queue_.table.name(), queue); }),
-      queue_names_(
-          queue_.database, consumers_.front()->config().table, agent_limits(queue_.database)),
+      probe_(with_queue_column(consumers_)),
+      statement_limits_(agent_limits(queue_.database)),
+      add_connections_(std::move(add_connections)),
       limits_(
-          consumers_, agent_limits(queue_.database),
-          [this](const auto& queue, const auto& name) { return queue_names_.match(queue, name); }) {
+          consumers_, statement_limits_,
+          [this](const auto& queue, const auto& name) { return queue_names_.match(queue, name); }),
+      identity_{
+          .id = format_uuid(as_chars(generate_uuid())),
+          .name = worker_name(),
+          .version = std::string(version()),
+          .started_at = as_wall_time(started_at_)},
+      unique_keys_(
+          queue_.database, consumers_.front()->config().table, queue_.clock, statement_limits_,
+          [this](const std::string& queue) { wake_process(queue_.table.name(), queue); }),
+      reading_(
+          runtime,
+          [this](Time now) {
+              read_directives(now);
+              return next_tick(0ms);
+          },
+          {control::sync_interval, control::sync_interval}),
+      interrupting_(runtime, [this](Time now) { return interrupt_cancelled_jobs(now); }),
+      completing_(
+          runtime,
+          [this](Time) {
+              attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
+              return runtime::never;
+          }),
+      heartbeats_(
+          runtime,
+          [this](Time now) {
+              const auto send = [&](const auto& tables) { send_heartbeat(tables, now); };
+              return attempt("write a heartbeat", send) ? next_tick(300ms) : runtime::never;
+          }),
+      pruning_(runtime, [this](Time now) { return prune(now); }),
+      signing_off_(runtime, [this](Time) {
+          for (auto* service : {&completing_, &heartbeats_}) service->stop();
+          attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
+          attempt("write a heartbeat", [&](const auto& tables) {
+              collect_counters();
+              tables.sign_off(identity_.id, unreported_);
+          });
+          for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
+          signed_off_.set_value();
+          return runtime::never;
+      }) {
+    for (auto* consumer : consumers_) consumer->supervisor().watch(requests_);
+    read_directives(started_at_);
+    limits_.check_enforceable();
+}
+
+// All but reading_ wait for a wake-up, which comes when there are control tables.
+void TableAgent::start() {
+    reading_.start(next_tick(0ms));
+    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_})
+        service->start(runtime::never);
+}
+
+std::future<void> TableAgent::sign_off() {
+    for (auto* service : {&reading_, &interrupting_, &pruning_}) service->request_stop();
+    auto done = signed_off_.get_future();
+    signing_off_.start();
+    return done;
+}
+
+// The services wake each other, so all of them stop before any is destroyed.
+void TableAgent::stop() noexcept {
+    for (auto* service :
+         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_})
+        service->stop();
+}
+
+TableAgent::Time TableAgent::next_tick(std::chrono::milliseconds phase) const {
+    const auto now = Time::clock::now();
+    const auto since_last =
+        (now - started_at_ + control::sync_interval - phase) % control::sync_interval;
+    return now + (control::sync_interval - since_last);
 }
 
 void TableAgent::read_directives(Time now) try {
     if (start_ != Start::done && waits_for_restore()) return;
-    if (!available_ && now >= next_search_) locate(now);
-    if (available_) apply(limits_.read_with_directives(shared_, now));
+    if (!available_ && now >= next_search_) {
+        // Reading reports a missing privilege.
+        available_ = shared_.locate() != control::TableAccess::missing;
+        next_search_ = now + search_interval;
+    }
+    if (!available_) return;
+    auto directives = limits_.read_with_directives(shared_, now);
+    const bool has_requests = !directives.requests.empty();
+    requests_->store(std::move(directives.requests), now);
+    if (!has_control_tables()) {
+        if (add_connections_) std::exchange(add_connections_, nullptr)(agent_connections);
+        requests_->set_tables(std::make_shared<const control::SharedState>(shared_));
+        heartbeats_.wake();
+        pruning_.wake(next_tick(600ms));
+    }
+    interrupting_.wake(has_requests ? now : now + control::max_request_age);
+    if (has_requests) completing_.wake();
+    apply(directives);
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
     available_ = false;
+    requests_->set_tables(nullptr);
     if (error.cause() == ErrorCause::permission_denied) {
         if (!has_directives_) apply({}); // ends a wait for a restore
         return warn_once(
@@ -83,88 +216,145 @@ bool TableAgent::waits_for_restore() {
     return true;
 }
 
-void TableAgent::locate(Time now) {
-    const auto access = shared_.locate();
-    next_search_ = now + search_interval;
-    available_ = access != control::TableAccess::missing; // reading reports a missing privilege
-}
-
-void TableAgent::apply(control::Directives directives) {
-    consume::JobSupervisor::Names cancelled, paused;
+void TableAgent::apply(const control::Directives& directives) {
+    Names paused;
     for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
-    for (const auto& request : directives.requests) cancelled.insert(request.job);
     for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
     for (auto* consumer : consumers_) {
         const auto& config = consumer->config();
         consumer->set_paused(
             is_paused(config.queue, paused),
-            config.table.all_groups() ? paused : consume::JobSupervisor::Names());
-        consumer->supervisor().hold_back(cancelled);
+            config.table.all_groups() ? paused : Names());
     }
-    requests_ = std::move(directives.requests);
     has_directives_ = true;
 }
 
-bool TableAgent::is_paused(const std::string& queue, const consume::JobSupervisor::Names& paused) {
+bool TableAgent::is_paused(const std::string& queue, const Names& paused) {
     if (paused.contains("") || paused.contains(queue)) return true;
     return std::ranges::any_of(
         paused, [&](const auto& name) { return queue_names_.match(queue, name); });
 }
 
-void TableAgent::write_state(Time now, bool stopping) {
-    if (!available_) return;
-    attempt("write a heartbeat", [&] { heartbeats_.send_if_due(now, stopping); });
-    if (!requests_.empty()) attempt("cancel a job", [&] { complete_requests(); });
-    attempt("update rowq_unique_keys", [&] { unique_keys_.sweep(now); });
-    if (now < next_pruning_) return;
-    next_pruning_ = now + pruning_interval;
-    attempt("delete old heartbeats", [&] { shared_.prune(); });
-    attempt("delete the old usage of limits", [&] { limits_.prune(); });
+// Sends a statement only if the reading of the directives is late.
+TableAgent::Time TableAgent::interrupt_cancelled_jobs(Time now) {
+    const bool watches = attempt("read the cancel requests", [&](const auto&) {
+        requests_->refresh(now - control::max_request_age);
+        if (requests_->known()->empty()) return;
+        completing_.wake();
+        for (auto* consumer : consumers_) consumer->supervisor().interrupt_cancelled();
+    });
+    if (!watches) return runtime::never;
+    const Time stale_at = std::min(now, requests_->read_at()) + control::max_request_age;
+    return stale_at > now ? stale_at : now + control::max_request_age;
 }
 
-// Takes the requests in turn, so that those that keep failing do not starve the others.
-void TableAgent::complete_requests() {
-    const auto deadline = Time::clock::now() + max_completion_time;
-    Table table = consumers_.front()->config().table;
-    const auto catalog =
-        control::Schema(queue_.database, table.name(), agent_lock_timeout).job_table_catalog();
-    if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
-        table.use_custom_fetch();
-    table.set_lease(queue_.lease);
-    table.set_condition("");
-    const sql::JobView view{{queue_.dialect, table, catalog}, ""};
-    for (std::size_t left = requests_.size(); left > 0; --left) {
-        const auto& request = requests_[next_request_++ % requests_.size()];
-        if (!sql::supports_effect(table, request.effect)) continue; // it is still held back
-        control::JobCanceller canceller(
-            queue_.database, view, request.effect, agent_limits(queue_.database));
-        const auto tried = canceller.attempt(request.job, request.fingerprint, queue_.clock.now());
-        if (tried.result != CancelResult::requested) shared_.remove_request(request.id);
-        if (Time::clock::now() >= deadline) return;
+// Takes the requests in turn, so that those that keep failing do not starve the others, and limits
+// the time, because thousands may wait for jobs in flight.
+void TableAgent::complete_requests(const control::SharedState& tables) {
+    const auto deadline = Time::clock::now() + 250ms;
+    const auto requests = requests_->known();
+    for (auto left = requests->size(); left > 0 && Time::clock::now() < deadline; --left)
+        complete((*requests)[next_request_++ % requests->size()], tables);
+}
+
+// Only a subscription to the job's queue knows how its jobs are claimed, so a request for an
+// unfinished job of another queue is left to that queue's workers.
+void TableAgent::complete(
+    const control::CancelRequest& request, const control::SharedState& tables) {
+    const auto canceller_of = [&](const consume::Consumer& consumer, sql::CancelEffect effect) {
+        return control::QueueCanceller(
+            consumer.queue(), consumer.config().table, effect, statement_limits_);
+    };
+    const auto now = queue_.clock.now();
+    const auto job = canceller_of(probe_, sql::CancelEffect::discard)
+                         ->look(request.job, request.fingerprint, now);
+    const consume::Consumer* owner = nullptr;
+    for (const auto* consumer : consumers_) {
+        const auto& config = consumer->config();
+        if (!sql::supports_effect(config.table, request.effect)) continue;
+        if (config.queue.empty() ? owner == nullptr
+                                 : job_queue_names_.match(config.queue, job.queue))
+            owner = consumer;
+    }
+    const bool removes = request.effect == sql::CancelEffect::remove;
+    if (job.result == CancelResult::not_found || (job.result == CancelResult::finished && !removes))
+        return tables.remove_request(request.id);
+    if (job.result == CancelResult::finished) owner = &probe_;
+    if (owner == nullptr) return;
+    canceller_of(*owner, request.effect)->complete(request, tables, now, owner->config().effects);
+}
+
+// Sends one if its interval has passed, jobs are running or the status has changed.
+void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
+    WorkerInfo worker = identity_;
+    worker.stopping = stopping_;
+    for (const auto* consumer : consumers_)
+        worker.subscriptions.push_back(describe_subscription(*consumer));
+    worker.heartbeat_at = worker.started_at; // a fixed time, to compare statuses
+    auto status = control::encode_status(worker);
+    const bool runs_jobs = std::ranges::any_of(
+        worker.subscriptions, [](const auto& one) { return !one.running.empty(); });
+    const bool is_due = now >= next_heartbeat_;
+    if (!is_due && !runs_jobs && status == last_status_) return;
+
+    worker.heartbeat_at = as_wall_time(Time::clock::now());
+    if (is_due) collect_counters();
+    try {
+        tables.report(worker, unreported_);
+    } catch (const Error& error) {
+        if (error.outcome_unknown()) unreported_.clear(); // rather than count them twice
+        throw;
+    }
+    unreported_.clear();
+    last_status_ = std::move(status);
+    // The margin keeps it from missing its tick.
+    if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
+}
+
+void TableAgent::collect_counters() {
+    for (auto* consumer : consumers_) {
+        const auto counted = consumer->counters().take();
+        if (counted != control::Counters{}) unreported_[consumer->config().queue] += counted;
     }
 }
 
-void TableAgent::sign_off() {
-    if (!available_) return;
-    if (!requests_.empty()) attempt("cancel a job", [&] { complete_requests(); });
-    attempt("write a heartbeat", [&] { heartbeats_.sign_off(); });
+TableAgent::Time TableAgent::prune(Time now) {
+    if (!has_control_tables()) return runtime::never;
+    attempt("update rowq_unique_keys", [&](const auto&) { unique_keys_.sweep(now); });
+    if (now < next_pruning_) return next_tick(600ms);
+    next_pruning_ = now + pruning_interval;
+    attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
+    attempt("delete the old usage of limits", [&](const auto&) {
+        control::LimitStore store(queue_.database, table_name(), statement_limits_);
+        if (store.locate() == control::TableAccess::readable) store.prune_usage();
+    });
+    return next_tick(600ms);
 }
 
 // Claims report outages and table locks, so this stays silent about them.
-void TableAgent::attempt(std::string_view action, const std::function<void()>& work) try {
-    work();
-} catch (const Error& error) {
-    const auto cause = error.cause();
-    if (error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
-        error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
-        cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available)
-        return;
-    const auto hint = cause == ErrorCause::permission_denied ? "; " + shared_.grants() : "";
-    warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
+bool TableAgent::attempt(
+    std::string_view action, const std::function<void(const control::SharedState&)>& work) {
+    const auto tables = requests_->tables();
+    if (!tables) return false;
+    try {
+        work(*tables);
+    } catch (const Error& error) {
+        const auto cause = error.cause();
+        if (error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
+            error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
+            cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available)
+            return true;
+        const auto hint = cause == ErrorCause::permission_denied ? "; " + tables->grants() : "";
+        warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
+    }
+    return true;
 }
 
 void TableAgent::warn_once(std::string_view action, const std::string& text) {
-    if (warned_.insert(action).second) consumers_.front()->reporter().warn(text);
+    std::unique_lock lock(warned_mutex_);
+    if (!warned_.insert(action).second) return;
+    lock.unlock();
+    consumers_.front()->reporter().warn(text);
 }
 
 } // namespace rowq::detail::broker

@@ -1,70 +1,119 @@
 // Connects a broker's subscriptions to one table with that table's control tables.
 #pragma once
 
-#include "broker/heartbeat_sender.hpp"
 #include "broker/limit_agent.hpp"
 #include "broker/queue_names.hpp"
 #include "consume/consumer.hpp"
+#include "control/cancel_requests.hpp"
 #include "control/key_sweeper.hpp"
 #include "control/shared_state.hpp"
+#include "runtime/service.hpp"
 
+#include <atomic>
+#include <functional>
+#include <future>
+#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace rowq::detail::broker {
 
-// Passes pauses, limits and cancel requests to the consumers, completes those requests, and runs
-// the periodic writes to the control tables. Not thread safe.
+// Runs five services, so that a statement or an observer that blocks one delays no other. They read
+// the directives, interrupt cancelled jobs, complete the cancel requests for jobs that no worker
+// holds, send heartbeats, and prune. Each has its own members; they share only thread-safe ones.
 class TableAgent {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
-    // `consumers` is not empty, and they outlive the agent.
-    explicit TableAgent(std::vector<consume::Consumer*> consumers);
+    // Applies the current directives, so that no paused or cancelled job starts. Throws Error if
+    // they cannot be read, or if a subscription cannot enforce one of its limits.
+    //
+    // `consumers` is not empty, and they outlive the agent. `add_connections` is called once there
+    // are control tables, with the number of connections that the services can occupy.
+    TableAgent(
+        const runtime::Runtime& runtime, std::vector<consume::Consumer*> consumers,
+        std::function<void(std::size_t)> add_connections);
+    ~TableAgent() { stop(); }
+    TableAgent(const TableAgent&) = delete;
+    TableAgent& operator=(const TableAgent&) = delete;
 
     [[nodiscard]] const std::string& table_name() const noexcept { return queue_.table.name(); }
-    [[nodiscard]] bool has_control_tables() const noexcept { return available_; }
+    [[nodiscard]] bool has_control_tables() const { return requests_->tables() != nullptr; }
+    // Why the directives could not be read the last time; empty if they could.
+    [[nodiscard]] std::string error() const { return reading_.error(); }
 
-    // Reads and applies the directives. While there are no control tables, looks for them at a
-    // lower rate. Throws Error if the database fails. The previous directives stay in effect
-    // whenever they cannot be read.
-    void read_directives(Time now);
-    // Throws `invalid_config` if a subscription cannot enforce one of the limits last read.
-    void check_limits() const { limits_.check_enforceable(); }
-    // Writes what is due. Warns about failures that will not pass, instead of throwing.
-    void write_state(Time now, bool stopping);
-    // Removes the heartbeat and writes the last counters.
-    void sign_off();
+    void start();
+    void announce_shutdown() noexcept { stopping_ = true; }
+    // Stops the services, removes the heartbeat and writes the last counters, in the background.
+    [[nodiscard]] std::future<void> sign_off();
+    void stop() noexcept;
 
 private:
+    using Names = std::set<std::string, std::less<>>;
+
+    // While there are no control tables, looks for them at a lower rate. The previous directives
+    // stay in effect whenever they cannot be read.
+    void read_directives(Time now);
     // Pauses the consumers and returns true while the control tables look half restored.
     [[nodiscard]] bool waits_for_restore();
-    void locate(Time now);
-    void apply(control::Directives directives);
+    void apply(const control::Directives& directives);
     [[nodiscard]] bool is_paused(
-        const std::string& queue, const consume::JobSupervisor::Names& paused);
-    void complete_requests();
-    // Runs `work` and reports its error, once for each `action`.
-    void attempt(std::string_view action, const std::function<void()>& work);
+        const std::string& queue, const Names& paused);
+    [[nodiscard]] Time interrupt_cancelled_jobs(Time now);
+    void complete_requests(const control::SharedState& tables);
+    void complete(const control::CancelRequest& request, const control::SharedState& tables);
+    void send_heartbeat(const control::SharedState& tables, Time now);
+    void collect_counters();
+    [[nodiscard]] Time prune(Time now);
+
+    // The next of the times that are `phase` after the start and whole intervals apart. Different
+    // phases let the services take turns on one connection.
+    [[nodiscard]] Time next_tick(std::chrono::milliseconds phase) const;
+    // Runs `work` if there are control tables, and returns whether there are. Reports its error,
+    // once for each `action`.
+    bool attempt(
+        std::string_view action, const std::function<void(const control::SharedState&)>& work);
     void warn_once(std::string_view action, const std::string& text);
 
-    std::vector<consume::Consumer*> consumers_;
+    const std::vector<consume::Consumer*> consumers_;
     const claim::Queue& queue_ = consumers_.front()->queue();
-    control::SharedState shared_;
-    control::KeySweeper unique_keys_;
-    QueueNames queue_names_;
+    const consume::Consumer& probe_; // one whose description has the queue column, if any has
+    const db::Limits statement_limits_;
+    const std::shared_ptr<control::CancelRequests> requests_ =
+        std::make_shared<control::CancelRequests>();
+    Time started_at_ = Time::clock::now();
+    std::atomic<bool> stopping_ = false;
+    std::mutex warned_mutex_;
+    std::set<std::string_view> warned_;
+
+    // For reading_.
+    std::function<void(std::size_t)> add_connections_;
+    control::SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
+    QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
     LimitAgent limits_;
-    HeartbeatSender heartbeats_{consumers_, shared_};
     bool available_ = false;
     bool has_directives_ = false;
     enum class Start : std::uint8_t { unchecked, waiting, done };
     Start start_ = Start::unchecked;
     Time next_search_{};
-    std::vector<control::CancelRequest> requests_;
+
+    // For completing_.
+    QueueNames job_queue_names_ = queue_names_;
     std::size_t next_request_ = 0;
+
+    // For heartbeats_.
+    const WorkerInfo identity_;
+    std::string last_status_; // of the last heartbeat, without its times
+    control::CountersByQueue unreported_;
+    Time next_heartbeat_{};
+
+    // For pruning_.
+    control::KeySweeper unique_keys_;
     Time next_pruning_{};
-    std::set<std::string_view> warned_;
+
+    std::promise<void> signed_off_;
+    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, signing_off_;
 };
 
 } // namespace rowq::detail::broker

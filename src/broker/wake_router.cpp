@@ -29,8 +29,13 @@ void wake_process(std::string_view table, std::string_view queue) {
 
 namespace broker {
 
-WakeRouter::WakeRouter(db::Database& database, Observer& observer, const Consumers& consumers)
-    : database_(database), observer_(observer), consumers_(consumers) {
+WakeRouter::WakeRouter(
+    runtime::Runtime runtime, db::Database& database, Observer& observer,
+    const Consumers& consumers)
+    : runtime_(std::move(runtime)),
+      database_(database),
+      observer_(observer),
+      consumers_(consumers) {
     for (const auto& consumer : consumers_)
         queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
 }
@@ -55,7 +60,7 @@ void WakeRouter::listen() {
         observer_.on({.kind = Event::Kind::error, .text = error.what(), .error = &error});
     };
     listener_ = std::make_unique<notify::Listener>(
-        database_, channels, interval,
+        runtime_, database_, channels, interval,
         notify::Listener::Callbacks{
             .wake = [this](auto channel, auto queue) { wake_channel(channel, queue); },
             .lost = report,
@@ -75,7 +80,8 @@ void WakeRouter::fall_back_to_polling(std::string_view warning) const {
 }
 
 void WakeRouter::start_polling() {
-    poller_ = std::make_unique<IdlePoller>(database_, observer_, consumers_, std::move(changes_));
+    poller_ = std::make_unique<IdlePoller>(
+        runtime_, database_, observer_, consumers_, std::move(changes_));
 }
 
 void WakeRouter::stop() {

@@ -14,7 +14,9 @@ namespace rowq::detail::broker {
 // Wake-ups come from publishers in this process, from the Listener and from the IdlePoller.
 class WakeRouter {
 public:
-    WakeRouter(db::Database& database, Observer& observer, const Consumers& consumers);
+    WakeRouter(
+        runtime::Runtime runtime, db::Database& database, Observer& observer,
+        const Consumers& consumers);
     ~WakeRouter() { stop(); }
 
     // Call in this order. Listen before the first claim, so that a job inserted in between is not
@@ -31,6 +33,7 @@ private:
     void fall_back_to_polling(std::string_view warning) const;
     void wake_channel(std::string_view channel, std::string_view queue) const;
 
+    const runtime::Runtime runtime_;
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;

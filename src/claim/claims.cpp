@@ -45,11 +45,11 @@ ClaimResult Claims::claim_keys(const ClaimRequest& request, std::span<KeyShare> 
 }
 
 std::unique_ptr<Claims> make_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
-    ClaimCallbacks callbacks) {
+    const Queue& queue, DisconnectMonitor& monitor, Settler& settler,
+    const runtime::Runtime& runtime, ClaimCallbacks callbacks) {
     const auto& plan = queue.plan.claim;
     if (const auto* lease = std::get_if<sql::LeasePlan>(&plan))
-        return lease_claims(queue, *lease, settler, renewer, std::move(callbacks));
+        return lease_claims(queue, *lease, settler, runtime, std::move(callbacks));
     if (const auto* advisory = std::get_if<sql::AdvisoryPlan>(&plan))
         return advisory_claims(queue, *advisory, monitor, std::move(callbacks));
     if (const auto* file_lock = std::get_if<sql::FileLockPlan>(&plan))

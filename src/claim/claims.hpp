@@ -4,7 +4,9 @@
 #include "claim/cancellation.hpp"
 #include "claim/disconnect_monitor.hpp"
 #include "claim/queue.hpp"
+#include "claim/settle/effects.hpp"
 #include "db/handler_transaction.hpp"
+#include "runtime/service.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
@@ -82,6 +84,9 @@ struct Settlement {
     // have run, for example until a deadlock or failover.
     bool unstarted = false;
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
+    // Replaces the statements of a drop. Like them, it must change the row only under this claim.
+    std::shared_ptr<const sql::Statement> change = {};
+    Effects effects = {}; // only for a settlement that ends the job
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.
@@ -159,11 +164,10 @@ struct ClaimCallbacks {
     std::function<void(const Id&, std::string_view)> warning = {};
 };
 
-class LeaseRenewer;
 class Settler;
 
 [[nodiscard]] std::unique_ptr<Claims> make_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
-    ClaimCallbacks callbacks);
+    const Queue& queue, DisconnectMonitor& monitor, Settler& settler,
+    const runtime::Runtime& runtime, ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

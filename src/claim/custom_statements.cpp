@@ -74,7 +74,7 @@ void run_custom_fetch(
 
 const sql::Statement* custom_settlement(const Queue& queue, const Settlement& settlement) noexcept {
     const auto& custom = queue.plan.custom.settlements[static_cast<std::size_t>(settlement.kind)];
-    return settlement.unstarted || !custom ? nullptr : &*custom;
+    return settlement.unstarted || settlement.change || !custom ? nullptr : &*custom;
 }
 
 bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept {

@@ -67,6 +67,13 @@ void ack_batch(
     }
 }
 
+void run_effects(
+    db::Connection& session, std::span<const FinishedJob> jobs, LockWaitWarning& warning) {
+    std::vector<db::Call> calls;
+    for (const auto& job : jobs) calls = effect_calls(job.settlement.effects, std::move(calls));
+    if (!calls.empty()) static_cast<void>(session.run(calls, {.lock_wait = &warning}));
+}
+
 // Releases a job of a batch that failed to commit, and returns the job's error. The job keeps its
 // attempt unless it is known to have caused the failure.
 Error release_from_batch(
@@ -116,6 +123,7 @@ bool settle_with_writes(
             auto& session = held.pooled_transaction->session();
             tie_ack_to_writes(queue, session, held.content, warning);
             ack(queue, session, held.content, tokens, warning);
+            run_effects(session, {&finished, 1}, warning);
             held.pooled_transaction->commit();
         } catch (const Error& error) {
             conflict =
@@ -156,6 +164,7 @@ void settle_batch_with_writes(
         LockWaitWarning warning(callbacks, acked.front().held->content.id, "settling the batch");
         tie_ack_to_writes(queue, open->session(), acked.front().held->content, warning);
         ack_batch(queue, open->session(), acked, tokens, warning);
+        run_effects(open->session(), acked, warning);
         open->commit();
         return db::Results();
     });

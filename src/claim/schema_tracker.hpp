@@ -29,6 +29,11 @@ public:
     // Rereads which columns the job table has. Call before moving a job to a dead-letter table.
     void refresh_columns(const Queue& queue);
 
+    [[nodiscard]] sql::Catalog catalog() {
+        const std::lock_guard lock(mutex_);
+        return catalog_;
+    }
+
 private:
     using Time = std::chrono::steady_clock::time_point;
 

@@ -114,21 +114,23 @@ Error lock_lost(const Queue& queue, const Id& id) {
         id);
 }
 
-db::RunResult ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Content& job,
-    db::LockWaitObserver* lock_wait) {
-    auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
+db::RunResult commit_if_settled(
+    const Queue& queue, db::Connection& session, std::span<const db::Call> settling,
+    const Effects& effects, const Content& job, const db::Frame& frame) {
+    auto* const lock_wait = frame.lock_wait;
+    auto settled = session.try_run({settling, frame});
     // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
     // find_row_calls() finds the new location for a second try.
-    if (!acked.error && changed_nothing(acked.results) && queue.table.locks_separately() &&
+    if (!settled.error && changed_nothing(settled.results) && queue.table.locks_separately() &&
         !session.try_run({find_row_calls(queue, job), {}}).error)
-        acked = session.try_run({ack, {.lock_wait = lock_wait}});
-    if (acked.error || changed_nothing(acked.results)) {
+        settled = session.try_run({settling, {.lock_wait = lock_wait}});
+    if (settled.error || changed_nothing(settled.results)) {
         session.rollback();
-        return acked;
+        return settled;
     }
-    auto committed = session.try_run({{}, {.commit = true, .lock_wait = lock_wait}});
-    return committed.error ? std::move(committed) : std::move(acked);
+    auto committed =
+        session.try_run({effect_calls(effects), {.commit = true, .lock_wait = lock_wait}});
+    return committed.error ? std::move(committed) : std::move(settled);
 }
 
 void check_settled(

@@ -73,10 +73,11 @@ void check_settled(
     const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
     const Content& job);
 
-// Acks a job in its handler's open transaction. Commits both the ack and the writes, or neither.
-[[nodiscard]] db::RunResult ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Content& job,
-    db::LockWaitObserver* lock_wait);
+// Settles a job in two round trips, and commits only if that changes its row. The handler's writes,
+// if the session has any, and the effects commit with it or not at all. `frame` must not commit.
+[[nodiscard]] db::RunResult commit_if_settled(
+    const Queue& queue, db::Connection& session, std::span<const db::Call> settling,
+    const Effects& effects, const Content& job, const db::Frame& frame);
 
 // Runs `work` and returns its exception, or null on success, as SettlementListener::settled()
 // expects.

@@ -1,7 +1,9 @@
 #include "consume/completer.hpp"
 
+#include "claim/session_claim.hpp"
+
 #include <algorithm>
-#include <thread>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -17,28 +19,38 @@ Feedback feedback_for(Decision::Reason reason) noexcept {
     return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
 }
 
+std::optional<claim::Ending> ending_of(const Decision& decision) noexcept {
+    if (decision.cancellation) return decision.cancellation->ending;
+    if (decision.outcome == ack()) return claim::Ending::acked;
+    if (decision.outcome == drop()) return claim::Ending::dropped;
+    return decision.outcome == dead_letter() ? std::optional(claim::Ending::dead) : std::nullopt;
+}
+
 } // namespace
 
 Completer::Completer(
-    const claim::Queue& queue, const SubscriptionOptions& options, claim::Claims& claims,
+    const claim::Queue& queue, const SubscriptionConfig& config, claim::Claims& claims,
     OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
-    Listener& listener) noexcept
+    ThreadPool& threads, Listener& listener)
     : queue_(queue),
-      options_(options),
+      options_(*config.options),
+      effect_sources_(config.effects),
       claims_(claims),
       policy_(policy),
       delivery_history_(delivery_history),
       reporter_(reporter),
+      threads_(threads),
       listener_(listener) {}
 
 std::optional<Completer::Chained> Completer::complete(std::span<Execution> executions) {
     std::vector<claim::FinishedJob> batch;
     bool flush_now = false;
+    const Time now = Time::clock::now();
     for (auto& execution : executions) {
         if (!execution.decision) continue;
         Job& job = *execution.job;
         job.free_payload();
-        auto held = job.take(*execution.decision);
+        auto held = job.take(reviewed(job, *execution.decision, now));
         if (!held) {
             if (job.ran()) static_cast<void>(report_revoked(job));
             continue;
@@ -92,21 +104,70 @@ void Completer::settle(
     auto held = job.take(decision, std::move(callback));
     if (!held) throw report_revoked(job);
     const bool flush_now = listener_.on_settling(job, caller).flush_now;
-    send(prepare(job, std::move(held)), flush_now);
+    Unsent unsent{job.shared_from_this(), std::move(held)};
+    if (caller == Caller::waits) return end(std::move(unsent), flush_now);
+    end_without_waiting(std::move(unsent));
 }
 
 void Completer::drop(Job& job) noexcept {
     auto held = job.take(policy_.after_drop(job));
     if (!held) return;
     listener_.on_settling(job, Caller::continues);
-    std::exception_ptr failure;
-    try {
-        claims_.release(*held, job.decision().reason != Decision::Reason::dropped);
-    } catch (...) {
-        failure = std::current_exception();
-    }
-    held.reset();
+    end_without_waiting({job.shared_from_this(), std::move(held)});
+}
+
+Decision Completer::reviewed(Job& job, const Decision& decision, Time since) noexcept {
+    return policy_.needs_review(job, decision) ? policy_.review(job, decision, since) : decision;
+}
+
+void Completer::end(Unsent unsent, bool flush_now) noexcept {
+    Job& job = *unsent.job;
+    if (!job.decision().cancellation) job.amend(reviewed(job, job.decision(), unsent.at));
+    if (job.decision().reason != Decision::Reason::dropped)
+        return send(prepare(job, std::move(unsent.held)), flush_now);
+    const auto failure = claim::failure_of([&] { claims_.release(*unsent.held, false); });
+    unsent.held.reset();
     on_settled(job, failure);
+}
+
+// Strategies that prefetch only queue a settlement, and may have thousands of jobs in flight. The
+// others send it on the job's own connection, where it must not wait behind a blocked one. A
+// handler's transaction stays on its thread.
+void Completer::end_without_waiting(Unsent unsent) noexcept {
+    constexpr std::size_t few_threads = 4;
+    const Job& job = *unsent.job;
+    const bool only_queues = claims_.prefetches() && !policy_.needs_review(job, job.decision()) &&
+                             job.decision().reason != Decision::Reason::dropped;
+    if (only_queues || job.has_transaction()) return end(std::move(unsent), false);
+    hand_off(std::move(unsent), claims_.prefetches() ? few_threads : SIZE_MAX);
+}
+
+// The thread's reference to this object makes Consumer::join() wait for it.
+void Completer::hand_off(Unsent unsent, std::size_t max_threads) noexcept {
+    const auto self = unsent.job->live_completer();
+    {
+        const std::lock_guard lock(mutex_);
+        handed_off_.push_back(std::move(unsent));
+        if (background_threads_ >= max_threads) return;
+        ++background_threads_;
+    }
+    try {
+        threads_.run([this, self] { end_handed_off(); });
+    } catch (const std::system_error&) {
+        end_handed_off();
+    }
+}
+
+void Completer::end_handed_off() noexcept {
+    std::unique_lock lock(mutex_);
+    while (!handed_off_.empty()) {
+        auto unsent = std::move(handed_off_.front());
+        handed_off_.pop_front();
+        lock.unlock();
+        end(std::move(unsent), false);
+        lock.lock();
+    }
+    --background_threads_;
 }
 
 void Completer::release(const JobList& jobs) noexcept {
@@ -115,42 +176,53 @@ void Completer::release(const JobList& jobs) noexcept {
 
 std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
     claims_.abandon();
-    std::vector<claim::FinishedJob> unsent;
+    std::vector<Unsent> taken;
     std::vector<const Job*> revoked;
+    const Time now = Time::clock::now();
     for (const auto& scheduled : jobs) {
         Job& job = as_job(scheduled);
+        const auto decision = reviewed(job, {}, now);
         if (job.handler_has_connection()) continue; // released when its handler returns
-        auto held = job.take({});
+        auto held = job.take(decision);
         if (!held) continue;
         listener_.on_settling(job, Caller::continues);
-        unsent.push_back(prepare(job, std::move(held)));
+        taken.push_back({job.shared_from_this(), std::move(held), now});
         revoked.push_back(&job);
     }
     for (const Job* job : revoked) job->signal().raise_lost();
-    // Release jobs whose handler is running SQL last: it may be waiting for another job's
-    // connection.
-    while (!unsent.empty()) {
-        std::erase_if(unsent, [&](claim::FinishedJob& settlement) {
-            const auto& transaction = settlement.held->transaction;
-            if (transaction && transaction->busy()) return false;
-            send(std::move(settlement), false);
-            return true;
-        });
-        if (!unsent.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    // A handler that is running SQL may be waiting for another job's connection, so each such job
+    // waits for its statement on a thread of its own.
+    for (auto& unsent : taken) {
+        const auto& transaction = unsent.held->transaction;
+        if (transaction && transaction->busy())
+            hand_off(std::move(unsent), SIZE_MAX);
+        else
+            end(std::move(unsent), false);
     }
     return static_cast<std::size_t>(std::ranges::count_if(
         revoked, [&](const Job* job) { return job->wait_until_settled(deadline); }));
 }
 
-claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept {
+claim::FinishedJob Completer::prepare(
+    Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept {
     const Decision& decision = job.decision();
-    const claim::Settlement settlement{
+    claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).kind(),
         .due_at = decision.due_at,
         .unstarted = !decision.outcome || decision.reason == Decision::Reason::postponed ||
                      decision.outcome->kind() == Outcome::Kind::snooze,
         .failure = decision.failure};
-    return {std::move(held), settlement, job.shared_from_this()};
+    if (const auto& cancellation = decision.cancellation) {
+        settlement.kind = Outcome::Kind::drop; // which rolls back the handler's writes
+        settlement.unstarted = false;
+        settlement.change = {cancellation, &cancellation->change};
+        settlement.effects = cancellation->effects;
+    }
+    for (const auto& source : effect_sources_) {
+        if (const auto ending = ending_of(decision))
+            source->add_effects(job.id(), *ending, settlement.effects);
+    }
+    return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 
 void Completer::send(claim::FinishedJob settlement, bool flush_now) noexcept {
@@ -188,7 +260,9 @@ void Completer::on_settled(Job& job, const std::exception_ptr& failure) noexcept
     std::optional<Error> error;
     if (failure)
         error = reporter_.to_error(
-            failure, job.decision().outcome ? "settlement" : "release", job.id());
+            failure,
+            job.decision().outcome || job.decision().cancellation ? "settlement" : "release",
+            job.id());
     const auto feedback = error ? report_failure(job, *error) : report_success(job);
     delivery_history_.record(job, error ? &*error : nullptr);
     if (!error && job.decision().reason == Decision::Reason::no_dead_letter)
@@ -201,6 +275,7 @@ Feedback Completer::report_success(const Job& job) const {
     const auto& outcome = job.decision().outcome;
     const auto reason = job.decision().reason;
     if (reason == Decision::Reason::no_dead_letter) return Feedback::none; // reported as an error
+    if (job.decision().cancellation) return Feedback::none;                // reported as cancelled
     reporter_.report(
         {.kind = outcome ? Event::Kind::settled : Event::Kind::released, .outcome = outcome}, &job);
     if (outcome == ack() || outcome == rowq::drop()) return Feedback::acked;

@@ -4,8 +4,11 @@
 #include "claim/claims.hpp"
 #include "consume/outcome_policy.hpp"
 #include "consume/scheduler.hpp"
+#include "runtime/thread_pool.hpp"
 
 #include <chrono>
+#include <deque>
+#include <mutex>
 #include <optional>
 #include <span>
 
@@ -20,7 +23,7 @@ public:
     enum class Caller : std::uint8_t {
         worker,    // a worker after its handler; it may send a claim with the settlement
         waits,     // a thread that blocks until the settlement commits
-        continues, // a thread that does not wait for the commit
+        continues, // a thread that must not wait for the database
     };
 
     // Follows the progress of settlements.
@@ -46,9 +49,9 @@ public:
     };
 
     Completer(
-        const claim::Queue& queue, const SubscriptionOptions& options, claim::Claims& claims,
+        const claim::Queue& queue, const SubscriptionConfig& config, claim::Claims& claims,
         OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
-        Listener& listener) noexcept;
+        ThreadPool& threads, Listener& listener);
 
     // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
     [[nodiscard]] std::optional<Chained> complete(std::span<Execution> executions);
@@ -69,9 +72,22 @@ public:
     void on_settled(Job& job, const std::exception_ptr& failure) noexcept;
 
 private:
+    // A job whose claim has been taken, and whose settlement has not been sent.
+    struct Unsent {
+        std::shared_ptr<Job> job;
+        std::unique_ptr<claim::ClaimedJob> held;
+        Time at = Time::clock::now();
+    };
+
+    void end(Unsent unsent, bool flush_now) noexcept;
+    void end_without_waiting(Unsent unsent) noexcept;
+    // Queues the job for a background thread, and starts one unless there are `max_threads`.
+    void hand_off(Unsent unsent, std::size_t max_threads) noexcept;
+    void end_handed_off() noexcept;
+    [[nodiscard]] Decision reviewed(Job& job, const Decision& decision, Time since) noexcept;
     void settle(Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback);
-    [[nodiscard]] static claim::FinishedJob prepare(
-        Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept;
+    [[nodiscard]] claim::FinishedJob prepare(
+        Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept;
     void send(claim::FinishedJob settlement, bool flush_now) noexcept;
     void send_batch(std::vector<claim::FinishedJob> batch, bool flush_now);
     void wait_for_commit(const Job& job) const;
@@ -81,11 +97,17 @@ private:
 
     const claim::Queue& queue_;
     const SubscriptionOptions& options_;
+    const claim::EffectSources& effect_sources_;
     claim::Claims& claims_;
     OutcomePolicy& policy_;
     DeliveryHistory& delivery_history_;
     const Reporter& reporter_;
+    ThreadPool& threads_;
     Listener& listener_;
+
+    std::mutex mutex_; // guards what follows
+    std::deque<Unsent> handed_off_;
+    std::size_t background_threads_ = 0;
 };
 
 } // namespace rowq::detail::consume

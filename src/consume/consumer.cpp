@@ -62,13 +62,14 @@ Consumer::Consumer(
           *queue_.gate, {.error = [this](const Error& error) { report_unless_stopping(error); },
                          .warning = [this](std::string_view text) { reporter_.warn(text); }}),
       claims_(claim::make_claims(
-          queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
-      admission_(queue_, *claims_, runtime::Runtime(), pool != nullptr, claim_callbacks().error),
+          queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks())),
+      admission_(queue_, *claims_, context_.runtime, pool != nullptr, claim_callbacks().error),
       delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(
           queue_, *config.options, delivery_history_, supervisor_, reporter_,
           shutdown_.get_token()),
-      completer_(queue_, *config.options, *claims_, policy_, delivery_history_, reporter_, *this),
+      completer_(
+          queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),
       pool_(std::move(pool)),
       scheduler_(
           scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
@@ -324,8 +325,9 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
 // Reports a lost claim and frees the job's connection now, since its handler may run for hours.
 void Consumer::on_lost(const Id& id) {
     reporter_.report({.kind = Event::Kind::lost, .job_id = &id});
-    const std::lock_guard lock(mutex_);
+    Lock lock(mutex_);
     const auto job = scheduler_.jobs().find_started(id);
+    lock.unlock(); // closing a connection can block
     if (job && job->lost()) as_job(job).free_connection();
 }
 

@@ -30,7 +30,7 @@ struct BrokerContext {
     const Executor::MiddlewareList& middleware;
     claim::DisconnectMonitor& monitor;
     claim::Settler& settler;
-    claim::LeaseRenewer& renewer;
+    const runtime::Runtime& runtime;
     ThreadPool& threads;
     std::atomic<std::size_t>& idle_workers;
     std::function<void()> on_drained; // called when a draining subscription's queue is empty
@@ -151,7 +151,7 @@ private:
     BatchWait batch_wait_{queue_, config_.options->batch_wait};
     QueueInspector inspector_{queue_, reporter_};
     Executor executor_{config_.handler, context_.middleware, queue_, reporter_};
-    JobSupervisor supervisor_{*config_.options, reporter_, [this] { return started_jobs(); }};
+    JobSupervisor supervisor_{config_, queue_, reporter_, [this] { return started_jobs(); }};
     DeliveryHistory delivery_history_;
     OutcomePolicy policy_;
     Completer completer_;

@@ -93,7 +93,6 @@ Job::Duration Job::run_time() const noexcept {
 
 bool Job::interrupt(Interruption reason) {
     const auto bit = static_cast<unsigned>(reason);
-    if (reason == Interruption::cancelled && !cancelled()) cancelled_at_ = Time::clock::now();
     if ((interruptions_.fetch_or(bit) & bit) != 0) return false;
     signal_->request_stop();
     return true;

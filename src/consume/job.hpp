@@ -25,19 +25,28 @@ class Completer;
 struct Decision {
     enum class Reason : std::uint8_t {
         normal,
-        postponed,      // rescheduled without running, so no attempt is used up
-        timed_out,      // a statement of its handler timed out
-        conflict,       // its handler's transaction hit a deadlock or serialization failure
-        failover,       // its handler failed because the primary became read-only
-        no_resources,   // its handler could not start for lack of system resources
-        dropped,        // its delivery was destroyed unsettled
+        postponed,    // rescheduled without running, so no attempt is used up
+        timed_out,    // a statement of its handler timed out
+        conflict,     // its handler's transaction hit a deadlock or serialization failure
+        failover,     // its handler failed because the primary became read-only
+        no_resources, // it could not start, for lack of system resources or of the cancel requests
+        dropped,      // its delivery was destroyed unsettled
         no_dead_letter, // retried, because the subscription has no dead letter to move it to
+        cancelled,      // a request names it; it is released unless `cancellation` is set
+    };
+
+    // The settlement that carries out an operator's requests.
+    struct Cancellation {
+        sql::Statement change;
+        claim::Ending ending;
+        claim::Effects effects; // remove the requests
     };
 
     std::optional<Outcome> outcome = {}; // empty: release the job in place
     Reason reason = Reason::normal;
     Timestamp due_at = {};                              // for retry_after and snooze
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
+    std::shared_ptr<const Cancellation> cancellation = {};
 };
 
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
@@ -58,6 +67,8 @@ public:
     [[nodiscard]] std::unique_ptr<claim::ClaimedJob> take(
         const Decision& decision, SettledCallback callback = {});
     [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
+    // Only the caller that took the claim may call this, before it sends the settlement.
+    void amend(Decision decision) noexcept { decision_ = std::move(decision); }
 
     [[nodiscard]] claim::Cancellation& signal() const noexcept { return *signal_; }
     // Whether the lease has run out, which can go unnoticed if this process was suspended.
@@ -102,9 +113,11 @@ public:
     // was recorded before.
     bool interrupt(Interruption reason);
     [[nodiscard]] bool cancelled() const noexcept override { return has(Interruption::cancelled); }
-    [[nodiscard]] Time cancelled_at() const noexcept { return cancelled_at_; } // if cancelled()
     [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
     [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
+
+    // Null if the broker is gone, or if this process is a forked child of the broker's process.
+    [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
 
     // Publishes the result of the settlement to waiting threads and to the callback.
     void publish_result(std::optional<Error> error) noexcept;
@@ -126,8 +139,6 @@ private:
         return (interruptions_ & static_cast<unsigned>(reason)) != 0;
     }
     [[nodiscard]] Error closed_error() const;
-    // Null if the broker is gone, or if this process is a forked child of the broker's process.
-    [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
 
     db::OwningProcess process_;
     std::weak_ptr<Completer> completer_;
@@ -140,7 +151,6 @@ private:
     std::optional<Duration> wait_time_; // written before ran_
     std::atomic<bool> ran_ = false;
     std::atomic<Time> ended_at_{Time::max()};
-    std::atomic<Time> cancelled_at_{Time{}};
     std::atomic<unsigned> interruptions_ = 0;
     bool dropped_while_unwinding_ = false; // used by the handler's thread only
 

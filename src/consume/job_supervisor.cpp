@@ -1,33 +1,73 @@
 #include "consume/job_supervisor.hpp"
 
+#include "claim/schema_tracker.hpp"
+#include "control/job_canceller.hpp"
+#include "query/failure_record.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 namespace rowq::detail::consume {
 
-// The sets are stored before the jobs are listed, so a job that starts meanwhile sees them.
-void JobSupervisor::hold_back(const Names& cancelled_ids) {
-    {
-        const std::lock_guard lock(mutex_);
-        cancelled_ids_ = cancelled_ids;
-        holds_any_ = !cancelled_ids.empty();
-    }
-    if (cancelled_ids.empty()) return;
+bool JobSupervisor::is_named(const Job& job) const {
+    return requests_ && !requests_->naming(job.id()).empty();
+}
+
+// If the row shows an earlier delivery, its holder may have let go or crashed without having seen
+// a request, so only a reading after the claim will do. The jobs of one claim share it.
+bool JobSupervisor::is_named_now(const Job& job) const {
+    if (!requests_) return false;
+    const bool was_held = job.attempt() > 1 || job.content.lease_expired;
+    const Time recently = Time::clock::now() - control::max_request_age;
+    requests_->refresh(was_held ? std::max(job.claimed_at(), recently) : recently);
+    return is_named(job);
+}
+
+// The requests are stored before the jobs are listed, so a job that starts meanwhile sees them.
+void JobSupervisor::interrupt_cancelled() const {
     for (const auto& started : started_jobs_()) {
         Job& job = as_job(started);
-        const auto id = rowq::to_string(job.id());
-        if (!cancelled_ids.contains(id) || !job.interrupt(Job::Interruption::cancelled)) continue;
-        if (!job.ran()) continue;
-        const auto text = fmt::format("job {} was {}", id, cancelled_message);
-        reporter_.report({.kind = Event::Kind::cancelled, .text = text}, &job);
+        if (is_named(job) && job.interrupt(Job::Interruption::cancelled) && job.ran())
+            report_cancelled(job);
     }
 }
 
-bool JobSupervisor::holds_back(const Job& job) const {
-    if (!holds_any_) return false;
-    const std::lock_guard lock(mutex_);
-    return cancelled_ids_.contains(rowq::to_string(job.id()));
+void JobSupervisor::report_cancelled(const Job& job) const {
+    const auto text = fmt::format("job {} was {}", rowq::to_string(job.id()), cancelled_message);
+    reporter_.report({.kind = Event::Kind::cancelled, .text = text}, &job);
+}
+
+// The claim keeps the row from being replaced between the look at it and the settlement. A request
+// to delete the job takes precedence, since it would also apply after the others.
+std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) const {
+    using Effect = sql::CancelEffect;
+    requests_->refresh(since);
+    const auto tables = requests_->tables();
+    const auto now = queue_.clock.now();
+    std::optional<Effect> effect;
+    claim::Effects removals;
+    for (const auto& request : requests_->naming(job.id())) {
+        if (!tables || !sql::supports_effect(queue_.table, request.effect))
+            throw Error(ErrorCode::schema, "this subscription cannot complete the request");
+        const control::QueueCanceller canceller(
+            queue_, config_.table, request.effect,
+            queue_.database.lock_limits(std::chrono::milliseconds(500)));
+        const auto found = canceller->look(job.id(), request.fingerprint, now).result;
+        if (found == CancelResult::not_found || found == CancelResult::finished) continue;
+        if (effect != Effect::remove) effect = request.effect;
+        removals.push_back(tables->request_removal(request.id));
+    }
+    if (!effect) return std::nullopt;
+    const auto catalog = queue_.schema->catalog();
+    return Decision{
+        .reason = Decision::Reason::cancelled,
+        .failure = query::failure_record(
+            queue_.table, queue_.plan.settlement.failure_limits,
+            {job.attempt(), now, cancelled_message}),
+        .cancellation = std::make_shared<const Decision::Cancellation>(Decision::Cancellation{
+            sql::cancel_claimed({queue_.dialect, queue_.table, catalog}, *effect),
+            control::ending_of(*effect), std::move(removals)})};
 }
 
 // A job that starts after this call cannot time out before `now + timeout`.

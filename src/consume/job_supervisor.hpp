@@ -3,14 +3,12 @@
 
 #include "consume/job.hpp"
 #include "consume/reporter.hpp"
+#include "consume/subscription_config.hpp"
+#include "control/cancel_requests.hpp"
 
-#include <rowq/subscription.hpp>
-
-#include <atomic>
 #include <functional>
-#include <mutex>
-#include <set>
-#include <string>
+#include <memory>
+#include <optional>
 
 namespace rowq::detail::consume {
 
@@ -18,29 +16,44 @@ namespace rowq::detail::consume {
 class JobSupervisor {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    using Names = std::set<std::string, std::less<>>;
 
     // `started_jobs` returns the jobs that have been handed to a worker and have no outcome yet.
     JobSupervisor(
-        const SubscriptionOptions& options, const Reporter& reporter,
+        const SubscriptionConfig& config, const claim::Queue& queue, const Reporter& reporter,
         std::function<JobList()> started_jobs)
-        : options_(options), reporter_(reporter), started_jobs_(std::move(started_jobs)) {}
+        : config_(config),
+          queue_(queue),
+          reporter_(reporter),
+          started_jobs_(std::move(started_jobs)) {}
 
-    // Sets the jobs that must not start: those with these ids. Interrupts those that have started.
-    void hold_back(const Names& cancelled_ids);
-    [[nodiscard]] bool holds_back(const Job& job) const;
+    // Call before the first claim. Otherwise no job is ever cancelled.
+    void watch(std::shared_ptr<control::CancelRequests> requests) {
+        requests_ = std::move(requests);
+    }
+    [[nodiscard]] bool watches() const { return requests_ && requests_->tables(); }
+    // Whether a known request has the job's id.
+    [[nodiscard]] bool is_named(const Job& job) const;
+    // Like is_named(), for a job that is about to start. Reads the requests if what is known is too
+    // old for that, and throws Error if that fails.
+    [[nodiscard]] bool is_named_now(const Job& job) const;
+    // Interrupts the started jobs that are named.
+    void interrupt_cancelled() const;
+    // Returns the decision that cancels a job under its claim, or nothing if no request that was
+    // stored before `since` is meant for it. Throws Error if the database fails, or if the
+    // subscription's description lacks the columns for the request.
+    [[nodiscard]] std::optional<Decision> cancellation(const Job& job, Time since) const;
+    void report_cancelled(const Job& job) const;
 
     // Interrupts and reports the jobs that have timed out. Returns when to call again.
     [[nodiscard]] Time check_timeouts(Time now) const;
 
 private:
-    const SubscriptionOptions& options_;
+    const SubscriptionConfig& config_;
+    const SubscriptionOptions& options_ = *config_.options;
+    const claim::Queue& queue_;
     const Reporter& reporter_;
     std::function<JobList()> started_jobs_;
-
-    std::atomic<bool> holds_any_ = false; // avoids the lock in the usual case
-    mutable std::mutex mutex_;
-    Names cancelled_ids_;
+    std::shared_ptr<control::CancelRequests> requests_;
 };
 
 } // namespace rowq::detail::consume

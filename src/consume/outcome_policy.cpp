@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <stdexcept>
-#include <thread>
 #include <utility>
 
 namespace rowq::detail::consume {
@@ -79,7 +78,17 @@ OutcomePolicy::OutcomePolicy(
       shutdown_(std::move(shutdown)) {}
 
 std::optional<Decision> OutcomePolicy::before_run(Job& job) {
-    if (job.cancelled() || supervisor_.holds_back(job)) return hold_back(job);
+    try {
+        if (supervisor_.is_named_now(job)) return Decision{.reason = Reason::cancelled};
+        if (cannot_read_requests_) cannot_read_requests_ = false;
+    } catch (const Error& error) {
+        if (!cannot_read_requests_.exchange(true))
+            reporter_.warn(
+                "jobs are released without running until rowq_requests can be read again, because "
+                "they may have been cancelled: " +
+                error.text());
+        return Decision{.reason = Reason::no_resources};
+    }
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
@@ -118,15 +127,36 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     return std::nullopt;
 }
 
-// Releases a job that must not run, and keeps claims from taking it again at once.
-// An interrupted job keeps its claim until the other processes have read the request too, since
-// they would otherwise run it again.
-Decision OutcomePolicy::hold_back(const Job& job) {
-    constexpr std::chrono::milliseconds margin{250};
-    if (job.ran())
-        std::this_thread::sleep_until(job.cancelled_at() + control::sync_interval + margin);
+// The next holder of a job looks for requests if the row shows an earlier attempt. A job that ran
+// and returns to the queue without one leaves no such trace, so this holder has to look.
+bool OutcomePolicy::needs_review(const Job& job, const Decision& decision) const {
+    if (decision.reason == Reason::cancelled) return true;
+    if (!job.ran() || job.maybe_lost() || decision.reason == Reason::failover) return false;
+    if (const auto& outcome = decision.outcome;
+        outcome && outcome->kind() != Outcome::Kind::snooze) {
+        const bool is_counted =
+            queue_.table.has(Role::attempt) &&
+            !queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
+        if (!is_retry(*outcome) || is_counted) return false;
+    }
+    return supervisor_.watches();
+}
+
+// If this worker cannot carry out a request, the job goes back as a retry, which leaves the trace.
+// The delay keeps claims from taking it again while another process completes the request.
+Decision OutcomePolicy::review(Job& job, const Decision& decision, Job::Time since) noexcept {
+    bool failed = false;
+    try {
+        if (auto cancelled = supervisor_.cancellation(job, since)) {
+            if (job.interrupt(Job::Interruption::cancelled)) supervisor_.report_cancelled(job);
+            return std::move(*cancelled);
+        }
+    } catch (const std::exception&) {
+        failed = true; // the control agent reports lasting failures
+    }
+    if (!supervisor_.is_named(job)) return decision;
     delivery_history_.delay(job, control::sync_interval);
-    return {};
+    return failed && job.ran() ? Decision{retry()} : decision;
 }
 
 // Settles a job with the outcome of an earlier run instead of running it. For a retry, row locks
@@ -174,7 +204,7 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 }
 
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
-    if (job.cancelled() && outcome != ack()) return hold_back(job);
+    if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
     if (job.timed_out() && outcome == retry())
         return after_handler_failure(job, std::runtime_error("the handler gave up"), false);
     return after_outcome(job, outcome, interrupted);
@@ -186,7 +216,7 @@ Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) 
 }
 
 Decision OutcomePolicy::after_drop(const Job& job) {
-    if (job.cancelled()) return hold_back(job);
+    if (job.cancelled()) return {.reason = Reason::cancelled};
     return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
 
@@ -267,7 +297,7 @@ std::optional<Decision> OutcomePolicy::after_exception(
 
 Decision OutcomePolicy::after_handler_failure(
     const Job& job, const std::exception& thrown, bool interrupted) {
-    if (job.cancelled()) return hold_back(job);
+    if (job.cancelled()) return {.reason = Reason::cancelled};
     std::optional<std::runtime_error> timeout;
     if (job.timed_out())
         timeout.emplace(fmt::format(

@@ -13,7 +13,9 @@
 
 namespace rowq::detail::consume {
 
-// Applies max_attempts, on_failure() and on_decode_error(), releases jobs that were cancelled or that shutdown interrupted, and reports failures. Sends nothing to the database. Thread safe.
+// Applies max_attempts, on_failure(), on_decode_error() and cancel requests, releases jobs that
+// shutdown interrupted, and reports failures. Only before_run() and review() may read from the
+// database. Thread safe.
 class OutcomePolicy {
 public:
     OutcomePolicy(
@@ -31,12 +33,16 @@ public:
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
     [[nodiscard]] Decision after_drop(const Job& job);
 
+    // Whether a decision must pass review() before it is sent.
+    [[nodiscard]] bool needs_review(const Job& job, const Decision& decision) const;
+    // Replaces the decision with the job's cancellation, if that was requested before `since`.
+    [[nodiscard]] Decision review(Job& job, const Decision& decision, Job::Time since) noexcept;
+
     // The error for a dead_letter() outcome with neither a destination nor a dead state.
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
 
 private:
     [[nodiscard]] bool is_interrupted(const Job& job) const;
-    [[nodiscard]] Decision hold_back(const Job& job);
     [[nodiscard]] Decision after_return(const Job& job, Outcome outcome, bool interrupted);
     [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);
     [[nodiscard]] Decision after_outcome(
@@ -56,6 +62,7 @@ private:
     const JobSupervisor& supervisor_;
     const Reporter& reporter_;
     std::stop_token shutdown_;
+    std::atomic<bool> cannot_read_requests_ = false;
     std::atomic<bool> warned_no_retry_after_ = false;
 };
 

@@ -1,6 +1,7 @@
 // A subscription as the application has declared it.
 #pragma once
 
+#include "claim/settle/effects.hpp"
 #include "table/description.hpp"
 
 #include <rowq/detail/handler.hpp>
@@ -17,6 +18,7 @@ struct SubscriptionConfig {
     bool row_mode = false;
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
+    claim::EffectSources effects = {};
 
     // How messages refer to the subscription.
     [[nodiscard]] const std::string& name() const noexcept {

@@ -2,9 +2,11 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
+#include "claim/schema_tracker.hpp"
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/failure_record.hpp"
+#include "query/two_phase_commit.hpp"
 #include "sql/failure_columns.hpp"
 
 namespace rowq::detail::control {
@@ -17,7 +19,8 @@ enum CancelColumn : std::size_t {
     state_column,
     leased_column,
     created_at_column,
-    payload_column
+    payload_column,
+    queue_column
 };
 
 // Hashes one column, or returns 0 if it is NULL. The lowest three bits hold the column's number,
@@ -35,7 +38,26 @@ bool has_fingerprint(const db::Result& row, std::int64_t fingerprint) {
     return own == 0 || own == fingerprint;
 }
 
+Table without_filter(Table table, const claim::Queue& queue, const sql::Catalog& catalog) {
+    if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
+        table.use_custom_fetch();
+    table.set_lease(queue.lease);
+    table.set_condition("");
+    return table;
+}
+
 } // namespace
+
+claim::Ending ending_of(sql::CancelEffect effect) noexcept {
+    return effect == sql::CancelEffect::remove ? claim::Ending::deleted : claim::Ending::cancelled;
+}
+
+QueueCanceller::QueueCanceller(
+    const claim::Queue& queue, const Table& table, sql::CancelEffect effect, db::Limits limits)
+    : catalog_(queue.schema->catalog()),
+      table_(without_filter(table, queue, catalog_)),
+      view_{{queue.dialect, table_, catalog_}},
+      canceller_(queue.database, view_, effect, limits) {}
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect, db::Limits limits)
@@ -45,28 +67,50 @@ JobCanceller::JobCanceller(
       limits_(limits),
       statements_(sql::cancel_statements(view, effect)) {}
 
-JobCanceller::Attempt JobCanceller::attempt(const Id& id, std::int64_t fingerprint, Timestamp now) {
+JobCanceller::Attempt JobCanceller::look(
+    const Id& id, std::int64_t fingerprint, Timestamp now) const {
+    const auto find = query::bind(statements_.find, {.now = now, .id = id});
+    return examine(database_.read({&find, 1}, limits_).front(), fingerprint);
+}
+
+CancelResult JobCanceller::complete(
+    const CancelRequest& request, const SharedState& tables, Timestamp now,
+    const claim::EffectSources& sources) const {
+    const auto result =
+        attempt(
+            request.job, request.fingerprint, now, {tables.request_removal(request.id)}, sources)
+            .result;
+    if (result == CancelResult::finished || result == CancelResult::not_found)
+        tables.remove_request(request.id);
+    return result;
+}
+
+JobCanceller::Attempt JobCanceller::attempt(
+    const Id& id, std::int64_t fingerprint, Timestamp now, claim::Effects effects,
+    const claim::EffectSources& sources) const {
     const auto failure = query::failure_record(
         t_.table, sql::failure_limits(t_), {.time = now, .message = cancelled_message});
     const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
-    const auto find = query::bind(statements_.find, inputs);
-    auto job = examine(database_.read({&find, 1}, limits_).front(), fingerprint);
+    auto job = look(id, fingerprint, now);
     const auto expected = job.result;
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
+    for (const auto& source : sources) source->add_effects(job.id, ending_of(effect_), effects);
     ClaimGuard guard(database_, t_);
+    bool changed = false;
     const auto change = [&](db::Transaction& transaction) {
+        if (t_.table.bucketed() && !effects.empty())
+            query::require_two_phase_commit(query::run_in(transaction), t_, all_buckets.front());
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
         job.result = held ? CancelResult::requested : examine(locked, job.fingerprint).result;
         if (job.result != expected) return transaction.finish({});
-        const auto call = query::bind(statements_.change, inputs);
-        return transaction.finish({&call, 1});
+        changed = query::run_in(transaction)(query::bind(statements_.change, inputs)).affected > 0;
+        return transaction.finish(changed ? claim::effect_calls(effects) : std::vector<db::Call>());
     };
-    const auto changed =
-        db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
-    const bool unchanged = job.result == expected && changed.back().affected == 0;
+    db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
+    const bool unchanged = job.result == expected && !changed;
     if (unchanged && t_.table.bucketed())
         job.result = CancelResult::requested;
     else if (unchanged)
@@ -89,6 +133,7 @@ JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t 
 
     const bool deletes = effect_ == Effect::discard || effect_ == Effect::remove;
     Attempt job{deletes ? CancelResult::deleted : CancelResult::cancelled, *id};
+    job.queue = as_text(row.at(0, queue_column)).value_or("");
     job.fingerprint = fingerprint_by(row, created_at_column);
     if (job.fingerprint == 0) job.fingerprint = fingerprint_by(row, payload_column);
     const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));

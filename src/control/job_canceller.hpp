@@ -1,12 +1,15 @@
 // Cancels or deletes single jobs, provided that no worker holds them.
 #pragma once
 
-#include "db/database.hpp"
+#include "claim/queue.hpp"
+#include "control/shared_state.hpp"
 #include "sql/cancel.hpp"
 
 #include <rowq/admin.hpp>
 
 namespace rowq::detail::control {
+
+[[nodiscard]] claim::Ending ending_of(sql::CancelEffect effect) noexcept;
 
 // A job in flight is never changed behind its worker's back. That would let the next job of a FIFO
 // group start too early, or let a late ack hit a new job that reuses the id. Admin and workers both
@@ -24,9 +27,19 @@ public:
         Id id = {};          // as stored, which a collation may spell differently from the argument
         // Tells the job from a later one with the same id. 0 if no column can.
         std::int64_t fingerprint = 0;
+        std::string queue = {};
     };
     // A job that does not match `fingerprint`, unless that is 0, counts as not found. Throws Error.
-    [[nodiscard]] Attempt attempt(const Id& id, std::int64_t fingerprint, Timestamp now);
+    // `effects`, and those of `sources`, commit with the change.
+    [[nodiscard]] Attempt attempt(
+        const Id& id, std::int64_t fingerprint, Timestamp now, claim::Effects effects = {},
+        const claim::EffectSources& sources = {}) const;
+    // Like attempt(), but only reads the row, so it does not notice row and advisory locks.
+    [[nodiscard]] Attempt look(const Id& id, std::int64_t fingerprint, Timestamp now) const;
+    // Attempts a stored request, and removes it unless the result is `requested`.
+    CancelResult complete(
+        const CancelRequest& request, const SharedState& tables, Timestamp now,
+        const claim::EffectSources& sources = {}) const;
 
 private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
@@ -36,6 +49,24 @@ private:
     sql::CancelEffect effect_;
     db::Limits limits_;
     sql::CancelStatements statements_;
+};
+
+// A JobCanceller for the jobs of a subscription, whatever its filter.
+class QueueCanceller {
+public:
+    // `table` is the description that the subscription was given.
+    QueueCanceller(
+        const claim::Queue& queue, const Table& table, sql::CancelEffect effect, db::Limits limits);
+    QueueCanceller(const QueueCanceller&) = delete;
+    QueueCanceller& operator=(const QueueCanceller&) = delete;
+
+    [[nodiscard]] const JobCanceller* operator->() const noexcept { return &canceller_; }
+
+private:
+    const sql::Catalog catalog_;
+    const Table table_;
+    const sql::JobView view_;
+    const JobCanceller canceller_;
 };
 
 } // namespace rowq::detail::control

@@ -23,26 +23,33 @@ namespace {
 constexpr std::array<std::string_view, 4> action_names{
     "mark_dead", "mark_done", "discard", "remove"};
 
-// The kinds of records. The action of a record is "set " or "ended ", followed by one of these.
+// The stored names, indexed by RecordKind. The action of a record is "set " or "ended ", followed
+// by one of these.
 constexpr std::array<std::string_view, 3> record_kinds{"pause", "limit", "per-key limit"};
-constexpr std::size_t pause_kind = 0;
 
-std::size_t record_kind_of(const Limit& limit) { return limit.per_key ? 2 : 1; }
+std::string_view name_of(RecordKind kind) {
+    return record_kinds.at(static_cast<std::size_t>(kind));
+}
 
-std::string record_action(std::size_t kind, bool has_ended) {
-    return fmt::format("{} {}", has_ended ? "ended" : "set", record_kinds.at(kind));
+RecordKind record_kind_of(const Limit& limit) {
+    return limit.per_key ? RecordKind::per_key_limit : RecordKind::limit;
+}
+
+std::string record_action(RecordKind kind, bool has_ended) {
+    return fmt::format("{} {}", has_ended ? "ended" : "set", name_of(kind));
 }
 
 // The subject of a record is "CONCURRENCY JOBS PERIOD BURST QUEUE", with 0 for what is not set.
 db::Call write_record(
-    const sql::SharedStateSql& statements, std::size_t kind, bool has_ended, const Limit& limit) {
+    const sql::SharedStateSql& statements, RecordKind kind, bool has_ended, const Limit& limit) {
     const auto rate = limit.rate.value_or(Rate{0, {}});
     return db::make_call(
-        statements.upsert_record, {fmt::format("z{}-{:x}", kind, claim::lock_number({limit.queue})),
-                                   record_action(kind, has_ended),
-                                   fmt::format(
-                                       "{} {} {} {} {}", limit.concurrency.value_or(0), rate.jobs,
-                                       rate.period.count(), rate.burst.value_or(0), limit.queue)});
+        statements.upsert_record,
+        {fmt::format("z{}-{:x}", static_cast<int>(kind), claim::lock_number({limit.queue})),
+         record_action(kind, has_ended),
+         fmt::format(
+             "{} {} {} {} {}", limit.concurrency.value_or(0), rate.jobs, rate.period.count(),
+             rate.burst.value_or(0), limit.queue)});
 }
 
 Limit decode_record_subject(const std::string& subject) {
@@ -61,12 +68,12 @@ Limit decode_record_subject(const std::string& subject) {
     return limit;
 }
 
-std::string warning_about_missing_row(std::size_t kind, const std::string& queue) {
-    const bool is_pause = kind == pause_kind;
+std::string warning_about_missing_row(RecordKind kind, const std::string& queue) {
+    const bool is_pause = kind == RecordKind::pause;
     return fmt::format(
         "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
         "unless a dump is being restored, end it with \"rowq {}\"{}, in this version of rowq",
-        record_kinds.at(kind), queue.empty() ? "the table" : "queue " + printable(queue),
+        name_of(kind), queue.empty() ? "the table" : "queue " + printable(queue),
         is_pause ? sql::pauses_table : sql::limits_table, is_pause ? "resume" : "limit --remove",
         queue.empty() ? "" : " and its --queue");
 }
@@ -81,6 +88,19 @@ std::int64_t integer_at(const db::Result& result, std::size_t row, std::size_t c
 
 Timestamp time_at(const db::Result& result, std::size_t row, std::size_t column) {
     return clamped_time<std::chrono::milliseconds>(result.at(row, column));
+}
+
+std::vector<CancelRequest> decode_requests(const db::Result& rows) {
+    std::vector<CancelRequest> requests;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto* effect = std::ranges::find(action_names, text_at(rows, i, 0));
+        if (effect == action_names.end()) continue;
+        requests.push_back(
+            {text_at(rows, i, 2), text_at(rows, i, 1),
+             static_cast<sql::CancelEffect>(effect - action_names.begin()),
+             integer_at(rows, i, 3)});
+    }
+    return requests;
 }
 
 // Fits a queue's name into the key of the counters.
@@ -167,32 +187,26 @@ Directives SharedState::directives(const sql::LimitSql* limits) {
     if (limits != nullptr) calls.push_back(db::make_call(limits->select_limits));
     const auto results = database_.read(calls, limits_);
     const auto& rows = results.front();
-    Directives found;
+    Directives found{{}, decode_requests(rows)};
     std::map<Key, Record> records;
     if (limits != nullptr) found.limits = decode_limits(results.back());
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto action = text_at(rows, i, 0);
-        auto name = text_at(rows, i, 1);
-        const auto* effect = std::ranges::find(action_names, action);
+        const auto name = text_at(rows, i, 1);
         const auto* kind = std::ranges::find(record_kinds, action.substr(action.find(' ') + 1));
         if (action == "pause") {
             found.pauses.push_back(
                 {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
-        } else if (effect != action_names.end()) {
-            found.requests.push_back(
-                {text_at(rows, i, 2), std::move(name),
-                 static_cast<sql::CancelEffect>(effect - action_names.begin()),
-                 integer_at(rows, i, 3)});
         } else if (kind != record_kinds.end()) { // a later version may add other actions
             auto limit = decode_record_subject(name);
-            const Key key(static_cast<std::size_t>(kind - record_kinds.begin()), limit.queue);
-            limit.per_key = *kind == record_kinds.back();
+            const Key key(static_cast<RecordKind>(kind - record_kinds.begin()), limit.queue);
+            limit.per_key = key.first == RecordKind::per_key_limit;
             const auto revision = integer_at(rows, i, 3); // the next write resets a damaged one
             records[key] = {
                 revision > max_stored_milliseconds ? 0 : revision,
                 action == record_action(key.first, true)};
             if (action == record_action(key.first, false) &&
-                (key.first == pause_kind || limit.concurrency || limit.rate))
+                (key.first == RecordKind::pause || limit.concurrency || limit.rate))
                 in_effect_.try_emplace(key, InEffect{std::move(limit), time_at(rows, i, 3)});
         }
     }
@@ -209,7 +223,7 @@ void SharedState::keep_until_ended(
         return in_effect_[key];
     };
     for (const auto& pause : std::exchange(found.pauses, {}))
-        entry({pause_kind, pause.queue.value_or("")}).since = pause.since;
+        entry({RecordKind::pause, pause.queue.value_or("")}).since = pause.since;
     for (const auto& limit : std::exchange(found.limits, {}))
         entry({record_kind_of(limit), limit.queue}).limit = limit;
     const auto record_of = [&](const Key& key) {
@@ -220,9 +234,10 @@ void SharedState::keep_until_ended(
         const auto current = next++;
         auto& [key, one] = *current;
         const auto& [kind, queue] = key;
-        if (kind != pause_kind && !includes_limits) continue;
+        if (kind != RecordKind::pause && !includes_limits) continue;
         const auto own = record_of(key);
-        const auto table = kind == pause_kind ? record_of({pause_kind, ""}) : std::nullopt;
+        const auto table =
+            kind == RecordKind::pause ? record_of({RecordKind::pause, ""}) : std::nullopt;
         const bool is_set = with_row.contains(key) || (own && !own->has_ended);
         if (!is_set && ((own && own->revision > one.revision) ||
                         (table && table->has_ended && table->revision > one.table_revision))) {
@@ -234,7 +249,7 @@ void SharedState::keep_until_ended(
         // A single absence can be a removal whose record the next reading shows.
         one.absences = with_row.contains(key) ? 0 : std::min(one.absences + 1, 3);
         if (one.absences == 2) found.warnings.push_back(warning_about_missing_row(kind, queue));
-        if (kind == pause_kind)
+        if (kind == RecordKind::pause)
             found.pauses.push_back(
                 {queue.empty() ? std::nullopt : std::optional(queue), one.since});
         else
@@ -246,15 +261,16 @@ void SharedState::keep_until_ended(
 
 void SharedState::pause(const std::string& queue) {
     write(
-        {write_record(sql_, pause_kind, false, {.queue = queue}),
+        {write_record(sql_, RecordKind::pause, false, {.queue = queue}),
          db::make_call(sql_.insert_pause, {queue})});
 }
 
 bool SharedState::resume(const std::string& queue) {
-    const auto record = write_record(sql_, pause_kind, true, {.queue = queue});
+    const auto record = write_record(sql_, RecordKind::pause, true, {.queue = queue});
     if (!queue.empty()) return write({record, db::make_call(sql_.delete_pause, {queue})}) > 0;
     return write(
-               {record, db::make_call(sql_.delete_records, {record_action(pause_kind, false)}),
+               {record,
+                db::make_call(sql_.delete_records, {record_action(RecordKind::pause, false)}),
                 db::make_call(sql_.delete_pauses)}) > 0;
 }
 
@@ -264,22 +280,30 @@ void SharedState::add_request(const CancelRequest& request) {
         sql_.insert_request, {request.id, request.job, action, request.fingerprint})});
 }
 
-void SharedState::remove_request(const std::string& id) {
+std::vector<CancelRequest> SharedState::requests() const {
+    return decode_requests(read(db::make_call(sql_.select_requests)));
+}
+
+claim::Effect SharedState::request_removal(const std::string& id) const {
+    return {sql_.delete_request, {id}};
+}
+
+void SharedState::remove_request(const std::string& id) const {
     write({db::make_call(sql_.delete_request, {id})});
 }
 
-void SharedState::report(const WorkerInfo& worker, const CountersByQueue& counters) {
+void SharedState::report(const WorkerInfo& worker, const CountersByQueue& counters) const {
     write_with_counters(
         db::make_call(
             sql_.upsert_worker, {worker.id, worker.name, worker.version, encode_status(worker)}),
         counters);
 }
 
-void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& counters) {
+void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& counters) const {
     write_with_counters(db::make_call(sql_.delete_worker, {worker_id}), counters);
 }
 
-void SharedState::prune() {
+void SharedState::prune() const {
     database_.write(
         std::array{
             db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
@@ -321,17 +345,17 @@ std::map<Timestamp, Counters> SharedState::counters(
     return minutes;
 }
 
-db::Result SharedState::read(db::Call call) {
+db::Result SharedState::read(db::Call call) const {
     return std::move(database_.read({&call, 1}, limits_).front());
 }
 
-std::int64_t SharedState::write(const std::vector<db::Call>& calls) {
+std::int64_t SharedState::write(const std::vector<db::Call>& calls) const {
     return db::retry_on_conflict(
         nullptr, [&] { return database_.write(calls, limits_).back().affected; });
 }
 
 // Every process updates the counters in the order of their queues, which avoids deadlocks.
-void SharedState::write_with_counters(db::Call call, const CountersByQueue& counters) {
+void SharedState::write_with_counters(db::Call call, const CountersByQueue& counters) const {
     std::vector<db::Call> calls;
     calls.push_back(std::move(call));
     for (const auto& [queue, c] : counters)

@@ -2,6 +2,7 @@
 // tables: pauses, cancel requests, heartbeats and counters.
 #pragma once
 
+#include "claim/settle/effects.hpp"
 #include "control/schema.hpp"
 #include "sql/cancel.hpp"
 #include "sql/limits.hpp"
@@ -41,6 +42,8 @@ struct Directives {
     std::vector<std::string> warnings = {};
 };
 
+enum class RecordKind : std::uint8_t { pause, limit, per_key_limit };
+
 // Returns the call that records that a limit was set or, if it has no concurrency and no rate,
 // removed. It must commit together with that change; see SharedState.
 [[nodiscard]] db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit);
@@ -68,7 +71,7 @@ using CountersByQueue = std::map<std::string, Counters>;
 // is set, and how, or that it has ended. One that this object has read, as a row or as a record,
 // stays in effect until its row is gone and a newer record says that it has ended.
 //
-// Not thread safe. All methods throw Error if the database fails or refuses.
+// Only the const methods may be called concurrently. All methods throw Error if the database fails or refuses.
 class SharedState {
 public:
     // Does not connect. `limits` apply to every statement.
@@ -92,12 +95,14 @@ public:
     void pause(const std::string& queue);
     bool resume(const std::string& queue); // for the whole table, ends every pause
     void add_request(const CancelRequest& request);
-    void remove_request(const std::string& id);
+    [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
+    void remove_request(const std::string& id) const;
+    [[nodiscard]] claim::Effect request_removal(const std::string& id) const;
 
     // Both write the worker's row and add the counters, in one transaction.
-    void report(const WorkerInfo& worker, const CountersByQueue& counters);
-    void sign_off(const std::string& worker_id, const CountersByQueue& counters);
-    void prune(); // deletes the rows of dead workers, and old counters and records
+    void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
+    void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
+    void prune() const; // deletes the rows of dead workers, and old counters and records
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
     // The minutes from `since` on in which anything was counted.
@@ -105,7 +110,7 @@ public:
         const std::optional<std::string>& queue, Timestamp since);
 
 private:
-    using Key = std::pair<std::size_t, std::string>; // a kind of record, and a queue
+    using Key = std::pair<RecordKind, std::string>; // with a queue
     struct Record {
         std::int64_t revision = 0;
         bool has_ended = false;
@@ -122,10 +127,10 @@ private:
 
     void keep_until_ended(
         Directives& found, const std::map<Key, Record>& records, bool includes_limits);
-    [[nodiscard]] db::Result read(db::Call call);
+    [[nodiscard]] db::Result read(db::Call call) const;
     // Commits the calls together, and returns the number of rows that the last one changed.
-    std::int64_t write(const std::vector<db::Call>& calls);
-    void write_with_counters(db::Call call, const CountersByQueue& counters);
+    std::int64_t write(const std::vector<db::Call>& calls) const;
+    void write_with_counters(db::Call call, const CountersByQueue& counters) const;
 
     db::Database& database_;
     db::Limits limits_;

@@ -162,7 +162,8 @@ std::optional<Id> run_now(
 // Everything is decided before the transaction, which keeps it short. That is safe, because the
 // transaction does nothing unless the row is still the one that was read.
 Advanced run_if_due(
-    ScheduleStore& store, const ScheduledJobs& jobs, const std::string& name, const Clock& clock) {
+    ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
+    const std::string& name, const Clock& clock) {
     const auto reading = store.find_to_change(name);
     if (reading.found.empty()) return {};
     const auto& stored = reading.found.front();
@@ -173,6 +174,7 @@ Advanced run_if_due(
     const Timing timing(schedule);
     Progress progress(stored.progress, stored.info, stored.revision, &timing, reading.now);
     if (*first > reading.now && !progress.is_ahead(timing, reading.now)) return {};
+    const auto& jobs = jobs_of(schedule);
     auto due = progress.take_due(schedule, timing, reading.now);
     // The job must be due at once, even if one of the two clocks is ahead.
     const auto now = std::min(clock.now(), reading.now);

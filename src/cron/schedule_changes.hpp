@@ -7,6 +7,7 @@
 
 #include <rowq/clock.hpp>
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -32,6 +33,7 @@ struct Advanced {
 // Enqueues the jobs for the runs that are due, and moves the schedule's next run past them.
 // Also moves that run back if the database's clock has gone back.
 [[nodiscard]] Advanced run_if_due(
-    ScheduleStore& store, const ScheduledJobs& jobs, const std::string& name, const Clock& clock);
+    ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
+    const std::string& name, const Clock& clock);
 
 } // namespace rowq::detail::cron

@@ -9,31 +9,24 @@
 #include <algorithm>
 #include <iterator>
 #include <random>
-#include <system_error>
 #include <utility>
 
 namespace rowq::detail::cron {
 
 namespace {
 
-// The thread starts if a run might be due before the next poll.
-constexpr std::chrono::milliseconds look_ahead_time{1'250};
-// The time between polls while the table has no active schedule. It amounts to every third one.
-constexpr std::chrono::milliseconds unused_poll_interval{2'900};
+// The time between polls while the table has no active schedule.
+constexpr std::chrono::milliseconds unused_poll_interval{3'000};
 constexpr std::size_t runs_per_query = 100;
 constexpr std::chrono::minutes review_interval{1};
 // A schedule whose job hits a lock this many times in a row counts as failing.
 constexpr int max_lock_timeouts = 10;
 
-// A blocked statement must give up soon, because one thread runs all schedules of the table.
+// A blocked statement must give up soon, because one service runs all schedules of the table.
 db::Limits runner_limits(const db::Database& database) {
     auto limits = database.lock_limits(std::chrono::milliseconds(500));
     limits.response = std::min<std::chrono::milliseconds>(limits.response, std::chrono::seconds(5));
     return limits;
-}
-
-bool is_near(const RunPlanner::Plan& plan) {
-    return !plan.due.empty() || (plan.next_in && *plan.next_in <= look_ahead_time);
 }
 
 bool is_outage(const Error& error) {
@@ -50,38 +43,31 @@ bool will_pass(const Error& error) {
 } // namespace
 
 ScheduleRunner::ScheduleRunner(
-    db::Database& database, const Clock& clock, Table table, Callbacks callbacks)
+    const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
+    std::string_view table, Callbacks callbacks)
     : clock_(clock),
-      table_(std::move(table)),
       callbacks_(std::move(callbacks)),
-      store_(database, table_.name(), runner_limits(database)) {}
+      store_(database, table, runner_limits(database)),
+      service_(runtime, [this](Time now) { return step(now); }) {}
 
-ScheduleRunner::~ScheduleRunner() { request_stop(); }
-
-void ScheduleRunner::poll(Time now) {
-    if (busy_ || stopping_ || now < next_poll_) return;
-    auto plan = look_ahead(1, now);
-    if (!is_near(plan) && !needs_review()) return;
-    join();
-    busy_ = true;
-    try {
-        thread_ = std::jthread([this, first = std::move(plan)] {
-            run(first);
-            busy_ = false;
-        });
-    } catch (const std::system_error& error) {
-        busy_ = false;
-        warn_once(fmt::format("cannot start the thread that runs schedules: {}", error.what()));
+// Each process takes the due schedules in its own order, so that they share the work.
+ScheduleRunner::Time ScheduleRunner::step(Time now) try {
+    const Time next_poll = now + control::sync_interval;
+    if (!callbacks_.may_have_schedules()) return next_poll;
+    auto plan = look_ahead(std::exchange(expects_runs_, false) ? runs_per_query : 1, now);
+    const Time read_at = Time::clock::now();
+    if (needs_review()) std::ranges::move(review(), std::back_inserter(plan.due));
+    if (plan.due.size() > 1)
+        std::ranges::shuffle(plan.due, std::minstd_rand(std::random_device{}()));
+    for (const auto& due : plan.due) {
+        if (service_.stopping() || !attempt(due)) return next_poll;
     }
-}
-
-void ScheduleRunner::request_stop() noexcept {
-    stopping_ = true;
-    stopped_.set();
-}
-
-void ScheduleRunner::join() {
-    if (thread_.joinable()) thread_.join();
+    if (!plan.due.empty()) plan.next_in.emplace(0);
+    expects_runs_ = plan.next_in && *plan.next_in <= control::sync_interval;
+    return expects_runs_ ? read_at + *plan.next_in : std::max(next_poll, next_poll_);
+} catch (const std::exception& error) {
+    warn_once(fmt::format("cannot run the schedules: {}", error.what()));
+    return now + control::sync_interval;
 }
 
 RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
@@ -102,7 +88,7 @@ RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
     const bool was_blocked =
         cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
     if (!was_blocked && will_pass(error)) return {};
-    next_poll_ = Time::clock::now() + unused_poll_interval; // the caller has other work too
+    next_poll_ = Time::clock::now() + unused_poll_interval;
     if (was_blocked) return {};
     is_located_ = false;
     if (cause == ErrorCause::permission_denied)
@@ -134,29 +120,13 @@ std::vector<UpcomingRun> ScheduleRunner::review() try {
     return {};
 }
 
-// Each process takes the due schedules in its own order, so that they share the work.
-void ScheduleRunner::run(RunPlanner::Plan plan) try {
-    std::minstd_rand random(std::random_device{}());
-    while (is_near(plan) || needs_review()) {
-        if (needs_review())
-            std::ranges::move(review(), std::back_inserter(plan.due));
-        else if (plan.due.empty() && plan.next_in)
-            stopped_.wait(-1, Time::clock::now() + *plan.next_in);
-        std::ranges::shuffle(plan.due, random);
-        for (const auto& due : plan.due) {
-            if (stopping_ || !attempt(due)) return;
-        }
-        if (stopping_) return;
-        plan = look_ahead(runs_per_query, Time::clock::now());
-    }
-} catch (const std::exception& error) {
-    warn_once(fmt::format("cannot run the schedules: {}", error.what()));
-}
-
 // If the reply to the commit is lost, the next reading of the row shows what happened.
 bool ScheduleRunner::attempt(const UpcomingRun& due) try {
-    if (!jobs_) jobs_.emplace(store_.database(), table_, store_.limits());
-    const auto advanced = run_if_due(store_, *jobs_, due.name, clock_);
+    const auto jobs_of = [this](const Schedule& schedule) -> const ScheduledJobs& {
+        const Table& table = callbacks_.description(schedule);
+        return jobs_.try_emplace(&table, store_.database(), table, store_.limits()).first->second;
+    };
+    const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);
     lock_timeouts_.erase(due.name);
     if (advanced.queue) callbacks_.enqueued(*advanced.queue);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
@@ -172,8 +142,8 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
 }
 
 void ScheduleRunner::record_failure(const UpcomingRun& due, const Error& error) {
-    if (stopping_) return; // shutdown may have aborted the statement
-    jobs_.reset();
+    if (service_.stopping()) return; // shutdown may have aborted the statement
+    jobs_.clear();
     warn_once(about_schedule(error, due.name).what());
     static_cast<void>(db::capture_error([&] { // the warning is enough if this fails too
         store_.record_error(due, fmt::format("{} (in process {})", error.what(), worker_name()));

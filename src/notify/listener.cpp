@@ -42,7 +42,7 @@ std::string random_channel() {
 } // namespace
 
 Listener::Listener(
-    db::Database& database, const std::set<std::string>& channels,
+    const runtime::Runtime& runtime, db::Database& database, const std::set<std::string>& channels,
     std::chrono::milliseconds interval, Callbacks callbacks)
     : database_(database),
       channels_(channels),
@@ -50,19 +50,17 @@ Listener::Listener(
       notify_(sql::dialect_for(database.kind()).notify().value()),
       read_only_(sql::dialect_for(database.kind()).read_only().value()),
       interval_(std::clamp(interval, 1'000ms, 30'000ms)),
-      callbacks_(std::move(callbacks)) {
+      callbacks_(std::move(callbacks)),
+      service_(runtime, [this](auto) { return step(); }) {
     const auto& dialect = sql::dialect_for(database.kind());
     for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel).value());
     listen_.emplace_back(dialect.listen(probe_channel_).value());
-    std::unique_ptr<db::Connection> session;
     try {
-        session = listen();
+        first_session_ = listen();
     } catch (const Error&) {
-        session = nullptr; // the thread retries and reports the error
+        first_session_ = nullptr; // the first step retries and reports the error
     }
-    thread_ = std::jthread([this, first = std::move(session)](const std::stop_token& stop) mutable {
-        run(std::move(first), stop);
-    });
+    service_.start();
 }
 
 std::unique_ptr<db::Connection> Listener::listen() const {
@@ -74,29 +72,28 @@ std::unique_ptr<db::Connection> Listener::listen() const {
     return session;
 }
 
-void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_token& stop) {
-    const std::stop_callback end(stop, [this] { stopped_.set(); });
+runtime::Time Listener::step() {
     constexpr Backoff backoff{100ms, 5s};
-    while (!stop.stop_requested()) {
-        try {
-            if (!session) {
-                session = listen();
-                for (const auto& channel : channels_) callbacks_.wake(channel, "");
-            }
-            if (receive(*session, stop)) return;
-            // Our test notification did not arrive. One miss may be a stalled server, so fall back
-            // to polling only on the second. Keep trying to listen either way.
-            if (++missed_probes_ == 2) callbacks_.poll_only();
-        } catch (const Error& error) {
-            // Report once per outage, and only if reconnecting immediately has failed too.
-            if (reconnects_ == 1) callbacks_.lost(error);
-            // During a failover, keep the reconnect backoff below one second.
-            if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
+    const auto stop = service_.stop_token();
+    const std::stop_callback end(stop, [this] { stopped_.set(); });
+    try {
+        auto session = std::move(first_session_);
+        if (!session) {
+            session = listen();
+            for (const auto& channel : channels_) callbacks_.wake(channel, "");
         }
-        session.reset();
-        if (reconnects_ > 0) stopped_.wait(-1, SteadyClock::now() + backoff.delay(reconnects_));
-        ++reconnects_;
+        if (receive(*session, stop)) return runtime::never;
+        // Our test notification did not arrive. One miss may be a stalled server, so fall back to
+        // polling only on the second. Keep trying to listen either way.
+        if (++missed_probes_ == 2) callbacks_.poll_only();
+    } catch (const Error& error) {
+        // Report once per outage, and only if reconnecting immediately has failed too.
+        if (reconnects_ == 1) callbacks_.lost(error);
+        // During a failover, keep the reconnect backoff below one second.
+        if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
     }
+    const int earlier = reconnects_++;
+    return SteadyClock::now() + (earlier > 0 ? backoff.delay(earlier) : 0us);
 }
 
 // Sends itself a test notification (the probe), then dispatches notifications. Returns true when

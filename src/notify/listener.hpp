@@ -4,6 +4,7 @@
 #include "base/event_fd.hpp"
 #include "db/database.hpp"
 #include "query/bind.hpp"
+#include "runtime/service.hpp"
 
 #include <rowq/error.hpp>
 
@@ -14,7 +15,6 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 namespace rowq::detail::notify {
@@ -23,7 +23,7 @@ inline constexpr std::string_view poll_only_warning =
     "notifications do not arrive, possibly because of a proxy (such as PgBouncer with "
     "transaction pooling); jobs from other processes are found by polling";
 
-// Uses one connection and one thread for all tables of a broker. Reconnects immediately after a
+// Uses one connection for all tables of a broker. Reconnects immediately after a
 // disconnect, then with backoff. After reconnecting it wakes all subscriptions, because
 // notifications may have been missed.
 class Listener {
@@ -37,11 +37,13 @@ public:
 
     // `interval` is the time between heartbeats on the connection. It is clamped to 1 to 30 s.
     Listener(
-        db::Database& database, const std::set<std::string>& channels,
-        std::chrono::milliseconds interval, Callbacks callbacks);
+        const runtime::Runtime& runtime, db::Database& database,
+        const std::set<std::string>& channels, std::chrono::milliseconds interval,
+        Callbacks callbacks);
 
 private:
-    void run(std::unique_ptr<db::Connection> session, const std::stop_token& stop);
+    // Lasts as long as one connection, and returns when to open the next.
+    [[nodiscard]] runtime::Time step();
     [[nodiscard]] std::unique_ptr<db::Connection> listen() const;
     [[nodiscard]] bool receive(db::Connection& session, const std::stop_token& stop);
     bool wake(const std::vector<db::Notification>& notifications) const;
@@ -57,7 +59,8 @@ private:
     int reconnects_ = 0;            // reconnects since a probe notification last arrived
     std::size_t missed_probes_ = 0; // consecutive probes that did not arrive
     EventFd stopped_;
-    std::jthread thread_; // declared last, because it uses the other members
+    std::unique_ptr<db::Connection> first_session_;
+    runtime::Service service_;
 };
 
 } // namespace rowq::detail::notify

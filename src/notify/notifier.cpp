@@ -1,4 +1,3 @@
-// The Notifier's background thread, which coalesces and sends notifications.
 #include "notify/notifier.hpp"
 
 #include "sql/dialect.hpp"
@@ -28,17 +27,20 @@ std::string channel_of(std::string_view table) {
     return std::string(dot == std::string_view::npos ? table : table.substr(dot + 1));
 }
 
-Notifier::Notifier(db::Database& database, bool enabled)
+Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database, bool enabled)
     : database_(database),
-      statement_(enabled ? sql::dialect_for(database.kind()).notify() : std::nullopt) {}
+      statement_(enabled ? sql::dialect_for(database.kind()).notify() : std::nullopt),
+      service_(runtime, [this](auto) {
+          return send_pending() ? runtime::Time::clock::now() + min_send_interval : runtime::never;
+      }) {}
 
 void Notifier::finish() {
     {
         const std::lock_guard lock(mutex_);
         if (std::exchange(finished_, true)) return;
     }
-    thread_.request_stop();
-    if (thread_.joinable()) thread_.join();
+    service_.stop();
+    send_pending();
 }
 
 void Notifier::schedule(std::string_view table, std::string_view queue) {
@@ -47,9 +49,8 @@ void Notifier::schedule(std::string_view table, std::string_view queue) {
     if (finished_) return;
     const bool all = queue.size() > max_queue_name || pending_.size() >= max_queues;
     pending_.emplace(channel_of(table), all ? "" : queue);
-    if (!thread_.joinable())
-        thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
-    arrived_.notify_one();
+    if (!sending_) service_.start();
+    sending_ = true;
 }
 
 std::optional<db::Call> Notifier::transactional_call(
@@ -62,23 +63,17 @@ db::Call Notifier::call(const std::string& channel, const std::string& queue) co
     return query::bind(statement_.value(), {.queue = queue, .channel = channel});
 }
 
-void Notifier::run(const std::stop_token& stop) {
+bool Notifier::send_pending() noexcept try {
     std::unique_lock lock(mutex_);
-    while (arrived_.wait(lock, stop, [this] { return !pending_.empty(); })) {
-        const Queues queues = std::exchange(pending_, {});
-        lock.unlock();
-        send(queues);
-        lock.lock();
-        arrived_.wait_for(lock, stop, min_send_interval, [] { return false; });
-    }
-}
-
-void Notifier::send(const Queues& queues) noexcept try {
+    const Queues queues = std::exchange(pending_, {});
+    sending_ = !queues.empty();
+    lock.unlock();
     std::vector<db::Call> calls;
     for (const auto& [channel, queue] : queues) calls.push_back(call(channel, queue));
     static_cast<void>(database_.write(calls));
+    return !calls.empty();
 } catch (...) {
-    return;
+    return true;
 }
 
 } // namespace rowq::detail::notify

@@ -3,14 +3,13 @@
 
 #include "db/database.hpp"
 #include "query/bind.hpp"
+#include "runtime/service.hpp"
 
-#include <condition_variable>
 #include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 namespace rowq::detail::notify {
@@ -18,7 +17,7 @@ namespace rowq::detail::notify {
 // Returns the table's notification channel: its name without the schema.
 [[nodiscard]] std::string channel_of(std::string_view table);
 
-// Sends notifications from a background thread, because the server serializes the commits of
+// Sends notifications in the background, because the server serializes the commits of
 // notifying transactions and that would slow publishers down. Requests that arrive during a send
 // are coalesced into the next one, once per queue. Failed notifications are dropped; consumers find
 // the jobs at their next poll.
@@ -26,7 +25,7 @@ namespace rowq::detail::notify {
 // Thread safe. Does nothing if the database has no notifications.
 class Notifier {
 public:
-    Notifier(db::Database& database, bool enabled);
+    Notifier(const runtime::Runtime& runtime, db::Database& database, bool enabled);
     ~Notifier() { finish(); }
 
     // Blocks until pending notifications are sent. Later calls to schedule() are ignored.
@@ -44,16 +43,15 @@ private:
     using Queues = std::set<std::pair<std::string, std::string>>; // (channel, queue) pairs
 
     [[nodiscard]] db::Call call(const std::string& channel, const std::string& queue) const;
-    void run(const std::stop_token& stop);
-    void send(const Queues& queues) noexcept;
+    bool send_pending() noexcept; // returns false if nothing was pending
 
     db::Database& database_;
     std::optional<sql::Statement> statement_;
     std::mutex mutex_;
-    std::condition_variable_any arrived_;
     Queues pending_;
     bool finished_ = false;
-    std::jthread thread_; // started by the first schedule()
+    bool sending_ = false; // the service will run again without a wake-up
+    runtime::Service service_;
 };
 
 } // namespace rowq::detail::notify

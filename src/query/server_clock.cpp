@@ -11,12 +11,9 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <ctime>
 #include <mutex>
 #include <optional>
-#include <stop_token>
-#include <thread>
 #include <utility>
 
 namespace rowq::detail::query {
@@ -40,8 +37,18 @@ microseconds since_boot() noexcept {
 
 class ServerClock final : public Clock {
 public:
-    ServerClock(const std::shared_ptr<db::Database>& database, sql::Statement statement)
-        : database_(database), statement_(std::move(statement)) {}
+    ServerClock(
+        const runtime::Runtime& runtime, const std::shared_ptr<db::Database>& database,
+        sql::Statement statement)
+        : database_(database),
+          statement_(std::move(statement)),
+          service_(
+              runtime,
+              [this](runtime::Time now) {
+                  measure();
+                  return now + interval;
+              },
+              {interval, interval}) {}
 
     [[nodiscard]] Timestamp now() const override {
         if (!started_) start();
@@ -51,21 +58,20 @@ public:
 private:
     void start() const;
     void measure() const;
-    void resynchronize(const std::stop_token& stop) const;
 
     std::weak_ptr<db::Database> database_; // the broker's; publishers may outlive it
     sql::Statement statement_;
     mutable std::mutex start_mutex_;
     mutable std::atomic<bool> started_{false};
     mutable std::atomic<microseconds> boot_{}; // this host's boot time on the server's clock
-    mutable std::jthread thread_;              // declared last because it uses the other members
+    mutable runtime::Service service_;         // keeps the last offset if it cannot measure
 };
 
 void ServerClock::start() const {
     const std::lock_guard lock(start_mutex_);
     if (started_) return;
     measure();
-    thread_ = std::jthread([this](const std::stop_token& stop) { resynchronize(stop); });
+    service_.start(runtime::Time::clock::now() + interval);
     started_ = true;
 }
 
@@ -86,25 +92,13 @@ void ServerClock::measure() const {
     boot_ = *boot;
 }
 
-void ServerClock::resynchronize(const std::stop_token& stop) const {
-    std::mutex mutex;
-    std::condition_variable_any never;
-    std::unique_lock lock(mutex);
-    while (!never.wait_for(lock, stop, interval, [&] { return stop.stop_requested(); })) {
-        try {
-            measure();
-        } catch (const std::exception&) {
-            continue; // the server is unavailable; keep the last offset
-        }
-    }
-}
-
 } // namespace
 
-std::shared_ptr<const Clock> server_clock(const std::shared_ptr<db::Database>& database) {
+std::shared_ptr<const Clock> server_clock(
+    const std::shared_ptr<db::Database>& database, const runtime::Runtime& runtime) {
     auto statement = sql::dialect_for(database->kind()).server_clock();
     if (!statement) return std::make_shared<const Clock>();
-    return std::make_shared<const ServerClock>(database, std::move(*statement));
+    return std::make_shared<const ServerClock>(runtime, database, std::move(*statement));
 }
 
 } // namespace rowq::detail::query

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "runtime/service.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -11,11 +12,11 @@ namespace rowq::detail::query {
 
 // Returns a clock that tracks the server, or the host's clock for an embedded database.
 //
-// The first now() queries the server and throws if that fails. A background thread then
+// The first now() queries the server and throws if that fails. A service then
 // resynchronizes every few seconds, and a monotonic clock measures the time in between. Apart from
 // drift in that interval, the clock is never ahead of the server and lags by at most the latency of
 // one response. It is thread safe and may outlive `database`.
 [[nodiscard]] std::shared_ptr<const Clock> server_clock(
-    const std::shared_ptr<db::Database>& database);
+    const std::shared_ptr<db::Database>& database, const runtime::Runtime& runtime = {});
 
 } // namespace rowq::detail::query

@@ -1,5 +1,6 @@
 #include "sql/cancel.hpp"
 
+#include "sql/buckets.hpp"
 #include "sql/failure_columns.hpp"
 #include "sql/job_states.hpp"
 #include "sql/predicates.hpp"
@@ -29,6 +30,13 @@ Sql cancel_change(const TableSql& t, CancelEffect effect) {
            separated({set_finished(t, status), set_failure(t)}, ", ");
 }
 
+Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
+    const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
+    return t.statement(
+        separated({cancel_change(t, effect), attempt}, ", ") +
+        where_claimed_row(for_one_bucket(t)));
+}
+
 CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     const TableSql& t = view.t;
     const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
@@ -39,7 +47,8 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
         {t.id, job_state(view),
          unleased.empty() ? "0" : "CASE WHEN " + unleased + " THEN 0 ELSE 1 END",
          t.has(Role::created_at) ? t.column(Role::created_at) : "NULL",
-         t.has(Role::payload) ? "SUBSTR(" + payload_as_string(t) + ", 1, 10000)" : "NULL"},
+         t.has(Role::payload) ? "SUBSTR(" + payload_as_string(t) + ", 1, 10000)" : "NULL",
+         queue_of_job(t)},
         ", ");
     const Sql find = "SELECT " + columns + " FROM " + t.name + row;
     if (t.table.bucketed()) {

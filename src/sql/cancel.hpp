@@ -17,10 +17,13 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 // An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure.
 [[nodiscard]] Sql cancel_change(const TableSql& t, CancelEffect effect);
 
+// The change as the settlement of the worker that holds the job.
+[[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);
+
 // Statements on the job Parameter::id.
 struct CancelStatements {
-    // Selects the job's id, its JobState, whether it has an active lease, its created_at and the
-    // beginning of its payload.
+    // Selects the job's id, its JobState, whether it has an active lease, its created_at, the
+    // beginning of its payload and its queue.
     Statement find;
     Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
     // On a table with buckets, `lock` takes no lock. `change` then skips a job that has been claimed

@@ -13,14 +13,6 @@ std::string status_after_lease(const TableSql& t) {
            constant(t.table.value(Status::pending)) + " ELSE " + t.column(Role::status) + " END";
 }
 
-// A dead job has no next attempt, so its row keeps the number of the last one.
-Sql set_last_attempt(const TableSql& t) {
-    if (!t.has(Role::attempt)) return {};
-    return t.equals(
-        Role::attempt,
-        "COALESCE(" + Parameter::failed_attempt + ", " + t.column(Role::attempt) + ")");
-}
-
 SettlementPlan::Steps update_steps(const TableSql& t, const std::vector<Sql>& assignments) {
     if (separated(assignments, "").empty()) return {};
     return {update_claimed_row(t, assignments)};
@@ -64,6 +56,13 @@ Sql set_finished(const TableSql& t, Status status) {
                        : lease->is_lease_start ? Sql()
                                                : t.equals(Role::locked_until, "NULL");
     return separated({t.status_is(status), time, holder}, ", ");
+}
+
+Sql set_last_attempt(const TableSql& t) {
+    if (!t.has(Role::attempt)) return {};
+    return t.equals(
+        Role::attempt,
+        "COALESCE(" + Parameter::failed_attempt + ", " + t.column(Role::attempt) + ")");
 }
 
 MovedColumns moved_columns(const TableSql& t) {

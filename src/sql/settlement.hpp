@@ -13,6 +13,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments);
 // The SET list that marks a job as done or dead, in a table that keeps such jobs.
 [[nodiscard]] Sql set_finished(const TableSql& t, Status status);
+// The SET list that leaves the number of its last attempt in a job that has no next one.
+[[nodiscard]] Sql set_last_attempt(const TableSql& t);
 // The SET list that ends a lease and makes the job pending again. Empty for other strategies.
 [[nodiscard]] Sql clear_lease(const TableSql& t, const Sql& lease = "NULL");
 // The SET list of LeasePlan::requeue_expired. Leaves the expired lease as evidence of the crash.

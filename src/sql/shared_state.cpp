@@ -47,12 +47,14 @@ std::string counter_sums(std::string_view condition) {
 
 SharedStateSql::SharedStateSql(const ControlSql& control) {
     const SharedStateText query(control);
+    const std::string requests = "SELECT action, job_id, id, fingerprint FROM {requests}"
+                                 " WHERE table_name = {table} AND id ";
+    const std::string oldest = requests + "NOT LIKE 'z%' ORDER BY id LIMIT 10000";
     select_directives = query(
         "SELECT 'pause', queue, NULL, paused_ms FROM {pauses} WHERE table_name = {table} UNION ALL"
-        " SELECT * FROM (SELECT action, job_id, id, fingerprint FROM {requests}"
-        " WHERE table_name = {table} AND id NOT LIKE 'z%' ORDER BY id LIMIT 10000) AS rowq_oldest"
-        " UNION ALL SELECT action, job_id, id, fingerprint FROM {requests}"
-        " WHERE table_name = {table} AND id LIKE 'z%'");
+        " SELECT * FROM (" +
+        oldest + ") AS rowq_oldest UNION ALL " + requests + "LIKE 'z%'");
+    select_requests = query(oldest);
     insert_pause = query(
         "INSERT INTO {pauses} (table_name, queue, paused_ms) VALUES ({table}, {1}, {now})" +
         control.on_duplicate("table_name, queue", ""));

@@ -20,11 +20,12 @@ struct SharedStateSql {
     // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id,
     // fingerprint, for the first 10,000 requests; or action, subject, id, revision, for each record.
     db::Query select_directives;
-    db::Query insert_pause;   // (queue); keeps an existing pause
-    db::Query delete_pause;   // (queue)
-    db::Query delete_pauses;  // all of them
-    db::Query insert_request; // (request id, job id, action, fingerprint)
-    db::Query delete_request; // (request id)
+    db::Query select_requests; // -> the same, for the requests only
+    db::Query insert_pause;    // (queue); keeps an existing pause
+    db::Query delete_pause;    // (queue)
+    db::Query delete_pauses;   // all of them
+    db::Query insert_request;  // (request id, job id, action, fingerprint)
+    db::Query delete_request;  // (request id)
 
     // A record is a row of rowq_requests whose id starts with "z", and whose action starts with
     // "set " or "ended ". Older versions ignore such actions. Each write raises its revision.

@@ -1,12 +1,17 @@
 // Pausing, cancelling and heartbeats: what workers and operators share through the control tables.
+#include "broker/broker_core.hpp"
+#include "support/claiming.hpp"
 #include "support/matrix.hpp"
+#include "support/relay_to.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
+#include <rowq/schedule.hpp>
 
 #include <array>
 #include <atomic>
 #include <condition_variable>
+#include <map>
 #include <mutex>
 #include <random>
 #include <set>
@@ -298,6 +303,399 @@ TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_
     for (std::int64_t id = 1; id <= total; ++id)
         EXPECT_TRUE(targeted.contains(id) || acked.contains(id)) << "job " << id << " was lost";
     EXPECT_EQ(recorder->troubles(), "");
+}
+
+// Blocks the thread that reports a pause, so that its broker reads no more directives.
+class StallsOnPause final : public Observer {
+public:
+    explicit StallsOnPause(std::shared_ptr<Recorder> recorder) : recorder_(std::move(recorder)) {}
+    void on(const Event& event) noexcept override {
+        recorder_->on(event);
+        if (event.kind == Event::Kind::paused) gate.wait();
+    }
+    Gate gate;
+
+private:
+    std::shared_ptr<Recorder> recorder_;
+};
+
+// `late` is a broker whose reading of the directives hangs.
+class Cancelling : public Operating {
+protected:
+    void TearDown() override {
+        if (stall_) stall_->gate.open();
+        late.reset();
+    }
+    template <class Handler>
+    void start_late_broker(Handler handler) {
+        stall_ = std::make_shared<StallsOnPause>(recorder);
+        late.emplace(database().url(), options().observer(stall_));
+        late->subscribe(mortal_jobs(), "q", handler).poll_interval(often);
+        late->subscribe(mortal_jobs(), "witness", [](const std::string&) {});
+        late->start();
+        admin().pause("witness");
+        ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+    }
+    void expect_cancelled(long long jobs, std::size_t runs) {
+        EXPECT_TRUE(eventually([&] {
+            return recorder->count(Event::Kind::started) > runs ||
+                   (cancelled_rows() == jobs && has_no_requests());
+        }));
+        EXPECT_EQ(recorder->count(Event::Kind::started), runs);
+        EXPECT_EQ(recorder->troubles(), "");
+    }
+
+    std::optional<Broker> late;
+
+private:
+    std::shared_ptr<StallsOnPause> stall_;
+};
+
+ROWQ_EVERY_CASE(Cancelling);
+
+TEST_P(Cancelling, the_holder_ends_the_job_without_releasing_it) {
+    add({.id = 1});
+    auto holder = broker();
+    holder.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+        return retry();
+    });
+    holder.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    start_late_broker([](const std::string&) {});
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    expect_cancelled(1, 1);
+    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
+    EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 1);
+}
+
+TEST_P(Cancelling, holds_however_the_holder_lets_go_before_it_has_polled) {
+    std::mutex mutex;
+    std::optional<Delivery> kept;
+    start_late_broker([&](const std::string&, Delivery delivery) {
+        const std::lock_guard lock(mutex);
+        kept = std::move(delivery);
+    });
+    int id = 0;
+    for (const auto outcome : {std::optional(retry()), std::optional(snooze(0ms)), {}}) {
+        add({.id = ++id});
+        std::optional<Delivery> delivery;
+        ASSERT_TRUE(eventually([&] {
+            const std::lock_guard lock(mutex);
+            return (delivery = std::exchange(kept, std::nullopt)).has_value();
+        }));
+        EXPECT_EQ(admin().cancel(id, 0ms), CancelResult::requested);
+        if (outcome) delivery.value().settle_async(*outcome);
+        delivery.reset();
+        expect_cancelled(id, static_cast<std::size_t>(id));
+    }
+    TearDown(); // the handler refers to locals
+}
+
+TEST_P(Cancelling, holds_if_the_holder_stops) {
+    add({.id = 1});
+    auto holder = broker();
+    holder.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+        return retry();
+    });
+    holder.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    start_late_broker([](const std::string&) {});
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    holder.stop();
+    expect_cancelled(1, 1);
+}
+
+TEST_P(Cancelling, holds_if_the_holder_crashes) {
+    add({.id = 1});
+    Claiming holder(database(), mortal_jobs());
+    auto held = holder.next();
+    start_late_broker([](const std::string&) {});
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    // A crash leaves no trace in the row under a row lock, so only the bound of 2 s applies.
+    if (row_lock()) std::this_thread::sleep_for(2s);
+    held.reset();
+    if (lease()) session().run("UPDATE jobs SET locked_until = '2001-01-01 00:00:00'");
+    expect_cancelled(1, 0);
+}
+
+TEST_P(Cancelling, interrupts_and_heartbeats_do_not_wait_for_the_directives) {
+    start_late_broker([](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+        return retry();
+    });
+    add({.id = 1});
+    EXPECT_TRUE(eventually([&] {
+        const auto workers = admin().workers();
+        return !workers.empty() && !workers[0].subscriptions.at(0).running.empty();
+    }));
+    EXPECT_EQ(admin().cancel(1, soon), CancelResult::cancelled);
+}
+
+TEST_P(Cancelling, the_holder_spares_a_job_that_a_stale_request_names) {
+    add({.id = 1});
+    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '1', 'remove', 12, 0)");
+    auto worker = broker();
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
+    worker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(has_no_requests());
+}
+
+TEST_P(Cancelling, a_batch_keeps_its_other_outcomes) {
+    insert_range(session(), 1, 3);
+    auto worker = broker();
+    worker
+        .subscribe(
+            mortal_jobs(), "q",
+            [](std::span<const std::string>, std::span<const Delivery> deliveries) {
+                std::vector<Outcome> outcomes;
+                for (const auto& delivery : deliveries) {
+                    if (delivery.id() == Id(2)) wait_for_stop_token(delivery);
+                    outcomes.push_back(delivery.cancelled() ? retry() : ack());
+                }
+                return outcomes;
+            })
+        .batch(3);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
+    EXPECT_EQ(admin().cancel(2, 0ms), CancelResult::requested);
+    expect_cancelled(1, 3);
+    EXPECT_TRUE(eventually([&] { return count() == 1; }));
+}
+
+TEST_P(Cancelling, a_request_uses_the_description_of_its_jobs_queue) {
+    add({.id = 1, .due = far_future});
+    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '1', 'mark_dead', 0, 0)");
+    auto worker = broker();
+    worker.subscribe(jobs(), "other", [](const std::string&) {});
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
+    worker.start();
+    expect_cancelled(1, 0);
+}
+
+TEST_P(Cancelling, a_worker_of_another_queue_does_not_overlook_a_claim) {
+    if (row_lock()) GTEST_SKIP() << "the other worker uses row locks too";
+    add({.id = 1});
+    Claiming holder(database(), mortal_jobs());
+    const auto held = holder.next();
+    EXPECT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    auto worker = broker();
+    worker.subscribe(describe(ClaimStrategy::row_lock), "other", [](const std::string&) {});
+    worker.start();
+    worker.stop(); // completes what requests it can
+    EXPECT_EQ(count(), 1);
+}
+
+class OperatingServices : public Operating {};
+
+ROWQ_CASES(OperatingServices, cases_where([](const Case& c) {
+               return c.server != Server::sqlite;
+           }));
+
+TEST_P(OperatingServices, settling_does_not_wait_for_the_database_unless_asked_to) {
+    insert_range(session(), 1, 4);
+    RelayTo relay(database());
+    std::mutex mutex;
+    std::map<Id, Delivery> kept;
+    Broker worker(relay.url(), options());
+    worker
+        .subscribe(
+            mortal_jobs(), "q",
+            [&](const std::string&, Delivery delivery) {
+                const std::lock_guard lock(mutex);
+                const auto id = delivery.id();
+                if (!kept.contains(id)) kept.emplace(id, std::move(delivery));
+                if (delivery) delivery.settle_async(ack());
+            })
+        .max_in_flight(4);
+    worker.start();
+    ASSERT_TRUE(eventually([&] {
+        const std::lock_guard lock(mutex);
+        return kept.size() == 4;
+    }));
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    ASSERT_TRUE(eventually_reported(Event::Kind::cancelled));
+    relay.hold_answers();
+    kept.at(1).settle_async(retry());
+    kept.at(2).settle_async(ack());
+    kept.at(3).settle_async(snooze(0ms));
+    kept.at(4) = std::move(kept.at(3));
+    EXPECT_EQ(recorder->count(Event::Kind::settled) + recorder->count(Event::Kind::error), 0U);
+    relay.hold_answers(false);
+    EXPECT_TRUE(eventually([&] { return count() == 1 && cancelled_rows() == 1; }));
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(OperatingServices, a_blocked_heartbeat_delays_no_pause) {
+    if (!postgres()) GTEST_SKIP() << "needs pg_sleep()";
+    session().run("CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS"
+                  " 'BEGIN PERFORM pg_sleep(60); RETURN NEW; END';"
+                  "CREATE TRIGGER stall BEFORE INSERT ON rowq_workers FOR EACH ROW"
+                  " EXECUTE FUNCTION stall()");
+    const auto first_stall = [&] {
+        return session().column(
+            "SELECT min(query_start) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND"
+            " datname = current_database() HAVING min(query_start) > now() - interval '5 s'");
+    };
+    auto worker = broker();
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return !first_stall().empty(); }));
+    const auto stall = first_stall();
+    admin().pause("q");
+    ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+    EXPECT_EQ(first_stall(), stall) << "the heartbeat gives up after 5 s";
+}
+
+TEST_P(OperatingServices, a_schedule_uses_the_description_of_its_queue) {
+    admin().add_schedule({.name = "s", .every = 1s, .queue = "q", .payload = "x", .priority = 7});
+    auto worker = broker();
+    worker.subscribe(jobs({.priority = false}), "other", [](const std::string&) {});
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
+    worker.start();
+    EXPECT_TRUE(eventually([&] {
+        return recorder->settled(Outcome::Kind::ack) > 0 ||
+               recorder->has_said(Event::Kind::warning, "schedule");
+    }));
+    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "schedule"));
+}
+
+class SettlementEffects : public Operating {
+protected:
+    using Finished = detail::claim::FinishedJob;
+
+    void SetUp() override {
+        Operating::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        session().run("CREATE TABLE ended (id integer PRIMARY KEY)");
+    }
+    [[nodiscard]] static detail::claim::Effect record(const std::string& id) {
+        return {detail::db::Query("INSERT INTO ended VALUES (" + id + ")"), {}};
+    }
+    // Claims `count` jobs, and gives each an effect that records its id.
+    [[nodiscard]] static std::vector<Finished> finish(
+        Claiming& worker, std::size_t count, Outcome::Kind kind = Outcome::Kind::ack) {
+        std::vector<Finished> jobs;
+        while (jobs.size() < count) {
+            auto claimed = worker.claim(count - jobs.size());
+            if (claimed.rows.empty()) break;
+            for (auto& held : claimed.rows) {
+                detail::claim::Settlement settlement{
+                    .kind = kind, .effects = {record(id_of(held))}};
+                jobs.push_back({std::move(held), std::move(settlement), nullptr});
+            }
+        }
+        return jobs;
+    }
+    [[nodiscard]] static detail::SubscriptionOptions batches_of(std::size_t size) {
+        detail::SubscriptionOptions options;
+        if (size > 1) options.batch = size;
+        return options;
+    }
+    [[nodiscard]] std::string ended() {
+        std::string ids;
+        for (const auto& id : session().column("SELECT id FROM ended ORDER BY id")) ids += id;
+        return ids;
+    }
+};
+
+ROWQ_EVERY_CASE(SettlementEffects);
+
+TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
+    using Kind = Outcome::Kind;
+    create_table(database(), "graves");
+    int id = 0;
+    for (const std::string way : {"ack", "drop", "dead", "queue", "table", "custom", "writes"}) {
+        add({.id = ++id});
+        detail::SubscriptionOptions options;
+        if (way == "queue") options.dead_letter = "failed";
+        if (way == "custom") options.custom.ack = "DELETE FROM jobs WHERE id = :id";
+        if (way == "table") {
+            options.dead_letter = "graves";
+            session().run("DELETE FROM jobs WHERE id < 5; ALTER TABLE jobs DROP failed_at;"
+                          "ALTER TABLE jobs DROP last_error");
+        }
+        const auto described = way == "dead" ? mortal_jobs() : jobs({.queue = way != "table"});
+        Claiming worker(database(), described, way == "table" ? "" : "q", 10, options);
+        const bool dies = way == "dead" || !options.dead_letter.empty();
+        auto jobs = finish(
+            worker, 1,
+            dies            ? Kind::dead_letter
+            : way == "drop" ? Kind::drop
+                            : Kind::ack);
+        if (way == "writes") {
+            jobs.at(0).held->open_transaction();
+            static_cast<void>(jobs[0].held->transaction->run("INSERT INTO ended VALUES (9)", {}));
+        }
+        EXPECT_EQ(worker.settle_all(std::move(jobs)), std::vector{true}) << way;
+        if (way == "dead") session().run("DELETE FROM jobs");
+    }
+    EXPECT_EQ(ended(), "12345679");
+}
+
+TEST_P(SettlementEffects, fail_only_their_own_settlement_and_roll_it_back) {
+    session().run("INSERT INTO ended VALUES (2)");
+    for (const std::size_t batch : {1U, 3U}) {
+        session().run("DELETE FROM jobs; DELETE FROM ended WHERE id <> 2");
+        insert_range(session(), 1, 3);
+        Claiming worker(database(), jobs(), "q", 10, batches_of(batch));
+        auto jobs = finish(worker, 3);
+        EXPECT_EQ(worker.settle_all(std::move(jobs)), (std::vector{true, false, true}));
+        EXPECT_EQ(ended(), "123");
+        EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
+    }
+}
+
+TEST_P(SettlementEffects, do_not_run_if_the_job_is_no_longer_there) {
+    if (row_lock() && !sqlite()) GTEST_SKIP() << "the lock keeps the row";
+    for (const std::size_t batch : {1U, 3U}) {
+        session().run("DELETE FROM ended");
+        insert_range(session(), 1, 3);
+        Claiming worker(database(), jobs(), "q", 10, batches_of(batch));
+        auto jobs = finish(worker, 3);
+        session().run("DELETE FROM jobs WHERE id = 2");
+        EXPECT_EQ(worker.settle_all(std::move(jobs)), (std::vector{true, false, true}));
+        EXPECT_EQ(ended(), "13");
+    }
+}
+
+TEST_P(SettlementEffects, a_source_learns_how_each_job_ends) {
+    using detail::claim::Ending;
+    struct Source final : detail::claim::EffectSource {
+        void add_effects(
+            const Id& job, Ending ending, detail::claim::Effects& effects) const noexcept override {
+            effects.push_back(record(to_string(job) + std::to_string(static_cast<int>(ending))));
+        }
+    };
+    insert_range(session(), 1, 5);
+    add({.id = 6, .due = far_future});
+    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '6', 'remove', 0, 0)");
+    detail::Handler handler;
+    handler.call = [](Delivery& delivery) {
+        const auto id = std::get<std::int64_t>(delivery.id());
+        if (id == 4) wait_for_stop_token(delivery);
+        return id == 1 ? ack() : id == 2 ? drop() : id == 3 ? dead_letter() : retry_after(1h);
+    };
+    detail::BrokerCore worker(database().url(), detail::Access::config(options()));
+    worker.add(
+        {.table = detail::Table(detail::Access::description(mortal_jobs())),
+         .queue = "q",
+         .handler = handler,
+         .options = std::make_shared<detail::SubscriptionOptions>(),
+         .effects = {std::make_shared<Source>()}});
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 4));
+    EXPECT_EQ(admin().cancel(4, 0ms), CancelResult::requested);
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after));
+    EXPECT_TRUE(eventually([&] { return has_no_requests(); }));
+    EXPECT_EQ(
+        ended(), "10"
+                 "21"
+                 "32"
+                 "43"
+                 "64");
 }
 
 class OperatingFifo : public Operating {};

@@ -47,7 +47,8 @@ protected:
         store.require();
         const detail::cron::ScheduledJobs inserter(
             *connection, detail::Table(detail::Access::description(table)), {});
-        return detail::cron::run_if_due(store, inserter, "s", clock).by_this_call;
+        const auto jobs_of = [&](const Schedule&) -> const auto& { return inserter; };
+        return detail::cron::run_if_due(store, jobs_of, "s", clock).by_this_call;
     }
 
     // A running broker that enqueues the jobs but consumes none of them.

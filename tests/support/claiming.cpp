@@ -2,6 +2,7 @@
 #include "support/claiming.hpp"
 
 #include "claim/claim_cursor.hpp"
+#include "support/eventually.hpp"
 
 #include <chrono>
 #include <future>
@@ -30,20 +31,21 @@ private:
 
 Claiming::Claiming(
     const TestDatabase& database, const rowq::Table<void>& table, std::string group,
-    std::size_t pool_size)
+    std::size_t pool_size, const detail::SubscriptionOptions& options)
     : group_(std::move(group)),
       database_(detail::db::open_database(database.url(), {.pool_size = pool_size})),
       table_(detail::Access::description(table)),
+      options_(options),
       queue_(detail::claim::open_queue(
                  *database_, clock_, detail::sql::dialect_for(database.server()),
                  {.table = table_,
                   .queue = group_,
+                  .batches = options_.batch.has_value(),
                   .options = options_,
                   .lease = std::chrono::seconds(60)})
                  .queue),
       settler_(*database_),
-      renewer_(clock_),
-      claims_(detail::claim::make_claims(queue_, monitor_, settler_, renewer_, {})) {}
+      claims_(detail::claim::make_claims(queue_, monitor_, settler_, runtime_, {})) {}
 
 detail::claim::ClaimResult Claiming::claim(std::size_t n) {
     const auto begun = std::chrono::steady_clock::now();
@@ -63,6 +65,18 @@ void Claiming::settle(HeldPtr held, Outcome::Kind outcome) {
     claims_->settle({std::move(held), {outcome, clock_.now(), false}, settled}, false);
     settled->get();
     if (outcome == Outcome::Kind::retry) wake();
+}
+
+std::vector<bool> Claiming::settle_all(std::vector<detail::claim::FinishedJob> jobs) {
+    std::vector<std::shared_ptr<SettledCallback>> results;
+    for (auto& job : jobs) job.owner = results.emplace_back(std::make_shared<SettledCallback>());
+    if (queue_.batch > 1)
+        claims_->settle_batch(std::move(jobs), false);
+    else
+        for (auto& job : jobs) static_cast<void>(claims_->settle_and_claim(std::move(job), {}));
+    std::vector<bool> succeeded;
+    for (const auto& result : results) succeeded.push_back(!error_of([&] { result->get(); }));
+    return succeeded;
 }
 
 void Claiming::release(HeldPtr held) {

@@ -3,7 +3,6 @@
 
 #include "admission/admission.hpp"
 #include "claim/claims.hpp"
-#include "claim/lease/lease_renewer.hpp"
 #include "claim/open_queue.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "support/databases.hpp"
@@ -20,7 +19,7 @@ public:
     // `pool_size` limits the connections. Each job in flight may hold one.
     Claiming(
         const TestDatabase& database, const rowq::Table<void>& table, std::string group = "q",
-        std::size_t pool_size = 10);
+        std::size_t pool_size = 10, const detail::SubscriptionOptions& options = {});
 
     using HeldPtr = std::unique_ptr<detail::claim::ClaimedJob>;
 
@@ -41,6 +40,8 @@ public:
     // Blocks until the outcome is committed, and throws if it fails. Calls wake() after a retry, as
     // a subscription does.
     void settle(HeldPtr held, Outcome::Kind outcome = Outcome::Kind::ack);
+    // Settles the jobs as a batch, and returns for each whether that succeeded.
+    std::vector<bool> settle_all(std::vector<detail::claim::FinishedJob> jobs);
     void release(HeldPtr held);
 
     [[nodiscard]] const detail::claim::Queue& queue() const noexcept { return queue_; }
@@ -57,7 +58,7 @@ private:
     detail::claim::Queue queue_;
     detail::claim::DisconnectMonitor monitor_;
     detail::claim::Settler settler_;
-    detail::claim::LeaseRenewer renewer_;
+    detail::runtime::Runtime runtime_;
     std::unique_ptr<detail::claim::Claims> claims_;
     detail::admission::Admission admission_{
         queue_, *claims_, detail::runtime::Runtime(), false, {}};

@@ -120,9 +120,9 @@ private:
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::RunResult settle_on(
         db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
-        db::LockWaitObserver* lock_wait);
+        const Effects& effects, db::LockWaitObserver* lock_wait);
     void settle_and_unlock(
-        ClaimedJob& held, std::span<const db::Call> settling, Outcome::Kind kind,
+        ClaimedJob& held, std::span<const db::Call> settling, const Settlement& settlement,
         db::LockWaitObserver* lock_wait);
 
     const Queue& queue_;
@@ -359,7 +359,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() ||
+    if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() || !finished.settlement.effects.empty() ||
         claims_in_two_steps())
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
@@ -407,31 +407,39 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
 // handler's writes, releases the job instead, so that it runs again without spending an attempt.
 db::RunResult AdvisoryClaims::settle_on(
     db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
-    db::LockWaitObserver* lock_wait) {
+    const Effects& effects, db::LockWaitObserver* lock_wait) {
     const db::Frame whole{
         .begin = true, .commit = true, .limits = queue_.limits(), .lock_wait = lock_wait};
-    const auto run = [&](std::span<const db::Call> calls) {
+    const auto run = [&](std::span<const db::Call> calls, const Effects& with = {}) {
         return db::capture_error([&] {
-            return db::retry_on_conflict(
-                queue_.database, [&] { return session.run(calls, whole); });
+            return db::retry_on_conflict(queue_.database, [&] {
+                if (with.empty()) return session.run(calls, whole);
+                auto ran = commit_if_settled(
+                    queue_, session, calls, with, held.content,
+                    {.begin = true, .limits = whole.limits, .lock_wait = lock_wait});
+                if (ran.error) throw Error(*ran.error);
+                return std::move(ran.results);
+            });
         });
     };
-    if (!session.in_transaction()) return run(settling);
-    auto settled = ack_with_writes(queue_, session, settling, held.content, lock_wait);
+    if (!session.in_transaction()) return run(settling, effects);
+    auto settled = commit_if_settled(
+        queue_, session, settling, effects, held.content, {.lock_wait = lock_wait});
     if (settled.error && settled.error->cause() == ErrorCause::conflict)
         static_cast<void>(run(release_calls(queue_, held.content)));
     return settled;
 }
 
 void AdvisoryClaims::settle_and_unlock(
-    ClaimedJob& held, std::span<const db::Call> settling, Outcome::Kind kind,
+    ClaimedJob& held, std::span<const db::Call> settling, const Settlement& settlement,
     db::LockWaitObserver* lock_wait) {
+    const auto kind = settlement.kind;
     auto& holder = static_cast<AdvisoryClaim&>(held);
     auto session = holder.take_session(queue_, kind);
     const std::array unlocking{unlock(holder.lock.value())};
     db::RunResult settled, freed;
-    if (expects_conflicts() || session->in_transaction()) {
-        settled = settle_on(*session, held, settling, lock_wait);
+    if (expects_conflicts() || session->in_transaction() || !settlement.effects.empty()) {
+        settled = settle_on(*session, held, settling, settlement.effects, lock_wait);
         freed = session->try_run({unlocking, {}});
     } else {
         std::tie(settled, freed) = session->run_both(
@@ -452,13 +460,13 @@ void AdvisoryClaims::settle_and_unlock(
 void AdvisoryClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     settle_and_unlock(
-        held, settlement_calls(queue_, held.content, settlement), settlement.kind, &warning);
+        held, settlement_calls(queue_, held.content, settlement), settlement, &warning);
 }
 
 void AdvisoryClaims::release(ClaimedJob& held, bool unstarted) {
     settle_and_unlock(
         held, unstarted ? release_calls(queue_, held.content) : SettlementCalls(),
-        Outcome::Kind::retry, nullptr);
+        {.kind = Outcome::Kind::retry}, nullptr);
 }
 
 } // namespace

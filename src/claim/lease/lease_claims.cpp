@@ -5,7 +5,7 @@
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/fifo/unclaimable_heads.hpp"
-#include "claim/lease/lease_renewer.hpp"
+#include "claim/lease/lease_set.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/shared_claim_cursor.hpp"
@@ -32,12 +32,12 @@ constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare
 
 class LeaseClaim final : public DetachedClaim {
 public:
-    LeaseClaim(Content&& c, const Queue& queue, LeaseRenewer::LeaseSet& l)
+    LeaseClaim(Content&& c, const Queue& queue, LeaseSet& l)
         : DetachedClaim(std::move(c), queue), leases(l) {}
     ~LeaseClaim() override { leases.remove(number); }
     bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(number, now); }
 
-    LeaseRenewer::LeaseSet& leases;
+    LeaseSet& leases;
     Timestamp first_expiry; // the expiry written by the claim, before any renewal
     LeaseTable::Number number = 0;
 
@@ -66,13 +66,13 @@ void append_leased(
 class LeaseClaims final : public Claims {
 public:
     LeaseClaims(
-        const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-        ClaimCallbacks callbacks)
+        const Queue& queue, const sql::LeasePlan& plan, Settler& settler,
+        const runtime::Runtime& runtime, ClaimCallbacks callbacks)
         : queue_(queue),
           plan_(plan),
           unclaimable_rows_(queue, claim_limits, callbacks.error),
           callbacks_(std::move(callbacks)),
-          leases_(renewer, queue, callbacks_),
+          leases_(runtime, queue, callbacks_),
           outcomes_(settler, queue, callbacks_, &leases_) {
         if (!plan.groups) return;
         group_cursor_.emplace(queue, *plan.groups);
@@ -150,7 +150,7 @@ private:
     const ClaimCallbacks callbacks_;
     std::atomic<Timestamp> last_recovery_{};
     std::atomic<bool> claims_keys_singly_ = false; // a trigger ignored an update of the last claim
-    LeaseRenewer::LeaseSet leases_;
+    LeaseSet leases_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
 
@@ -565,9 +565,9 @@ bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
 } // namespace
 
 std::unique_ptr<Claims> lease_claims(
-    const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-    ClaimCallbacks callbacks) {
-    return std::make_unique<LeaseClaims>(queue, plan, settler, renewer, std::move(callbacks));
+    const Queue& queue, const sql::LeasePlan& plan, Settler& settler,
+    const runtime::Runtime& runtime, ClaimCallbacks callbacks) {
+    return std::make_unique<LeaseClaims>(queue, plan, settler, runtime, std::move(callbacks));
 }
 
 } // namespace rowq::detail::claim

@@ -7,7 +7,7 @@
 namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> lease_claims(
-    const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-    ClaimCallbacks callbacks);
+    const Queue& queue, const sql::LeasePlan& plan, Settler& settler,
+    const runtime::Runtime& runtime, ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

@@ -1,4 +1,5 @@
-#include "claim/lease/lease_renewer.hpp"
+#include "claim/lease/lease_set.hpp"
+
 #include "claim/schema_tracker.hpp"
 #include "db/conflict_retry.hpp"
 
@@ -6,6 +7,7 @@
 #include <array>
 #include <chrono>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -25,27 +27,30 @@ const auto& renewal_plan(const Queue& queue) {
 
 } // namespace
 
-LeaseRenewer::LeaseSet::LeaseSet(
-    LeaseRenewer& renewer, const Queue& queue, ClaimCallbacks callbacks)
-    : renewer_(renewer),
-      queue_(queue),
+LeaseSet::LeaseSet(const runtime::Runtime& runtime, const Queue& queue, ClaimCallbacks callbacks)
+    : queue_(queue),
       callbacks_(std::move(callbacks)),
-      lease_table_(queue.lease, &entries_) {
-    renewer_.add_set(*this);
-}
+      lease_table_(queue.lease, &entries_),
+      guarding_(runtime, [this](auto) { return guard_blocked_leases(); }),
+      expiring_{
+          Timestamp::max(),
+          {runtime, [this](auto) { return run_if_due(expiring_, &LeaseSet::report_expiries); }}},
+      renewing_{Timestamp::max(), {runtime, [this](auto) {
+                                       return run_if_due(renewing_, &LeaseSet::renew);
+                                   }}} {}
 
-LeaseRenewer::LeaseSet::~LeaseSet() {
+// The services wake each other, so all of them stop before any is destroyed.
+LeaseSet::~LeaseSet() {
     abandon();
-    renewer_.wait_for_tasks(*this);
+    for (auto* service : {&guarding_, &expiring_.service, &renewing_.service}) service->stop();
 }
 
-void LeaseRenewer::LeaseSet::abandon() noexcept {
+void LeaseSet::abandon() noexcept {
     const std::lock_guard lock(mutex_);
     abandoned_ = true;
-    renewer_.unschedule(*this);
 }
 
-LeaseTable::Number LeaseRenewer::LeaseSet::add(
+LeaseTable::Number LeaseSet::add(
     const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket) {
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
@@ -59,34 +64,34 @@ LeaseTable::Number LeaseRenewer::LeaseSet::add(
     return number;
 }
 
-void LeaseRenewer::LeaseSet::remove(LeaseTable::Number number) noexcept {
+void LeaseSet::remove(LeaseTable::Number number) noexcept {
     const std::lock_guard lock(mutex_);
     lease_table_.remove(number);
 }
 
-Timestamp LeaseRenewer::LeaseSet::oldest_expiry() {
+Timestamp LeaseSet::oldest_expiry() {
     const std::lock_guard lock(mutex_);
     return lease_table_.oldest_expiry();
 }
 
-bool LeaseRenewer::LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
+bool LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
     const std::lock_guard lock(mutex_);
     return lease_table_.has_ended(number, now);
 }
 
-LeaseTable::Tokens LeaseRenewer::LeaseSet::begin_settling(LeaseTable::Number number) {
+LeaseTable::Tokens LeaseSet::begin_settling(LeaseTable::Number number) {
     Lock lock(mutex_);
     round_ended_.wait(lock, [&] { return lease_table_.begin_settling(number); });
     return lease_table_.tokens(number);
 }
 
-void LeaseRenewer::LeaseSet::resume(LeaseTable::Number number) {
+void LeaseSet::resume(LeaseTable::Number number) {
     const std::lock_guard lock(mutex_);
     lease_table_.resume(number);
     schedule_tasks();
 }
 
-void LeaseRenewer::LeaseSet::extend(
+void LeaseSet::extend(
     std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra) {
     Lock lock(mutex_);
     if (abandoned_) return;
@@ -110,43 +115,77 @@ void LeaseRenewer::LeaseSet::extend(
     }
 }
 
-void LeaseRenewer::LeaseSet::schedule(Task task, std::optional<Timestamp> at) {
-    if (!abandoned_ && at && *at < scheduled_at_[static_cast<std::size_t>(task)].load())
-        renewer_.schedule(*this, task, *at);
+// The work schedules its next run itself.
+runtime::Time LeaseSet::run_if_due(Task& task, void (LeaseSet::*work)()) {
+    Lock lock(mutex_);
+    if (abandoned_ || task.due == Timestamp::max()) return runtime::never;
+    if (task.due > queue_.clock.now()) return wake_time(task.due);
+    task.due = Timestamp::max();
+    lock.unlock();
+    (this->*work)();
+    return runtime::never;
+}
+
+// Waits an eighth of a lease at most, so that a jump of the queue's clock is noticed.
+runtime::Time LeaseSet::wake_time(Timestamp due) const {
+    const auto now = queue_.clock.now();
+    return runtime::Time::clock::now() +
+           std::min<std::chrono::microseconds>(std::max(due, now) - now, queue_.lease / 8);
+}
+
+// Callbacks run the application's code, which may block.
+void LeaseSet::call_back(const std::function<void()>& calls) try {
+    callback_threads_.run(calls);
+} catch (const std::system_error&) {
+    calls();
+}
+
+void LeaseSet::schedule(Task& task, std::optional<Timestamp> at) {
+    if (abandoned_ || !at || *at >= task.due) return;
+    task.service.start(wake_time(*at));
+    task.due = *at;
 }
 
 // Schedules the next renewal and expiry check. Call with the mutex held after any change that may
-// make them due sooner. They are never moved later: an early wake-up is cheaper than updating the
-// renewer for every job.
-void LeaseRenewer::LeaseSet::schedule_tasks() {
-    schedule(Task::renew, lease_table_.next_round());
-    schedule(Task::report_expiries, lease_table_.next_expiry());
+// make them due sooner. They are never moved later: an early wake-up is cheaper than updating a
+// timer for every job.
+void LeaseSet::schedule_tasks() {
+    schedule(renewing_, lease_table_.next_round());
+    schedule(expiring_, lease_table_.next_expiry());
 }
 
-void LeaseRenewer::LeaseSet::report_expiries() {
+void LeaseSet::report_expiries() {
     Lock lock(mutex_);
     if (abandoned_) return;
     // While a handler holds the database's only write lock, leases can be neither renewed nor taken
     // over. The renewal that follows finds out whether they are intact.
     if (lease_table_.next_expiry() && queue_.database.held_write_lock_within(queue_.lease / 2))
-        return renewer_.schedule(
-            *this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
+        return schedule(expiring_, queue_.clock.now() + queue_.lease / 8);
     const auto now = queue_.clock.now();
     const auto ended = lease_table_.ended(now);
     const bool in_outage = unanswered_since_ < now - queue_.lease / 8;
     schedule_tasks();
     lock.unlock();
-    for (const auto& [id, signal] : ended) {
-        signal->raise_expired(in_outage);
-        callbacks_.ended(id);
-    }
+    if (ended.empty()) return;
+    call_back([this, ended, in_outage] {
+        for (const auto& [id, signal] : ended) {
+            signal->raise_expired(in_outage);
+            callbacks_.ended(id);
+        }
+    });
 }
 
-void LeaseRenewer::LeaseSet::renew() {
+void LeaseSet::renew() {
     Lock lock(mutex_);
     const auto now = queue_.clock.now();
     const auto due = lease_table_.next_round();
-    if (abandoned_ || !due || *due > now) return schedule_tasks();
+    const auto guard_if_needed = [&] {
+        if (has_guards_ || !lease_table_.blocked_ids().empty()) guarding_.start();
+    };
+    if (abandoned_ || !due || *due > now) {
+        guard_if_needed();
+        return schedule_tasks();
+    }
     const auto round = lease_table_.begin_round(now);
     unanswered_since_ = std::min(unanswered_since_, now);
     Timestamp expiry;
@@ -166,27 +205,28 @@ void LeaseRenewer::LeaseSet::renew() {
         failed(lock, round, *error, expiry);
     else
         apply_results(lock, round, tokens);
+    lock.lock();
+    guard_if_needed();
 }
 
 // Follows each renewal, and repeats as long as any guard is held or needed.
-void LeaseRenewer::LeaseSet::guard_blocked_leases() {
+runtime::Time LeaseSet::guard_blocked_leases() {
     Lock lock(mutex_);
-    if (abandoned_ || guarding_) return;
+    if (abandoned_) return runtime::never;
     const auto blocked = lease_table_.blocked_ids();
-    if (blocked.empty() && guard_.empty()) return;
-    guarding_ = true;
     lock.unlock();
     const auto until = queue_.clock.now() + queue_.lease;
     const auto held = guard_.hold(blocked, limits());
     lock.lock();
-    guarding_ = false;
+    has_guards_ = !guard_.empty();
     const auto now = queue_.clock.now();
     lease_table_.guarded(held, until, now);
-    schedule(Task::renew, now + RenewalTiming{queue_.lease}.pause());
+    schedule(renewing_, now + RenewalTiming{queue_.lease}.pause());
     schedule_tasks();
+    return runtime::never;
 }
 
-Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
+Inputs LeaseSet::inputs_of(const Round& round) const {
     std::vector<Id> ids;
     std::vector<Timestamp> old_tokens;
     for (const auto& renewal : round) {
@@ -201,7 +241,7 @@ Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
 
 // Executes a renewal and returns the current token of each row that is still ours. The timeout is a
 // quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
-std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
+std::map<Id, Timestamp> LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
     if (queue_.plan.custom.renew) {
         expiry = queue_.lease_expiry(queue_.clock.now() + extra);
@@ -223,14 +263,14 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
     return tokens;
 }
 
-db::Limits LeaseRenewer::LeaseSet::limits() const {
+db::Limits LeaseSet::limits() const {
     return {
         .response = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
         .lock = renewal_lock_timeout};
 }
 
 // Sends one statement per bucket. A table without buckets has only bucket 0.
-db::Results LeaseRenewer::LeaseSet::renew_returning(
+db::Results LeaseSet::renew_returning(
     const Round& round, db::Transaction& transaction, Timestamp expiry,
     std::map<Id, Timestamp>& tokens) const {
     const auto& update = std::get<sql::LeasePlan::RenewReturning>(renewal_plan(queue_)).update;
@@ -251,7 +291,7 @@ db::Results LeaseRenewer::LeaseSet::renew_returning(
 
 // Renewal for databases whose UPDATE cannot return rows: locks the available rows, then updates
 // them. A row locked by another session keeps its lease if it still has the old token.
-db::Results LeaseRenewer::LeaseSet::lock_and_renew(
+db::Results LeaseSet::lock_and_renew(
     const Round& round, db::Transaction& transaction, Inputs inputs,
     std::map<Id, Timestamp>& tokens) const {
     const auto& plan = std::get<LockThenRenew>(renewal_plan(queue_));
@@ -275,8 +315,7 @@ db::Results LeaseRenewer::LeaseSet::lock_and_renew(
 
 // Runs the custom renewal for all leases in one transaction. If a row is locked, renews each lease
 // separately so that the others succeed.
-std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_custom(
-    const Round& round, Timestamp expiry) const {
+std::map<Id, Timestamp> LeaseSet::send_custom(const Round& round, Timestamp expiry) const {
     try {
         return renew_with_custom_sql(round, expiry);
     } catch (const Error& error) {
@@ -301,7 +340,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_custom(
 
 // Runs the custom renewal for each lease and reads the row's token back. A new token counts as ours
 // only if the statement changed a row; otherwise another worker has claimed the job.
-std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
+std::map<Id, Timestamp> LeaseSet::renew_with_custom_sql(
     const Round& round, Timestamp expiry) const {
     const auto& custom = queue_.plan.custom.renew.value();
     const auto& find_row = queue_.plan.inspection.find_row;
@@ -343,7 +382,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
 }
 
 // Locks and returns the rows that still have our token and are not locked by another session.
-std::vector<Id> LeaseRenewer::LeaseSet::lock_renewable(
+std::vector<Id> LeaseSet::lock_renewable(
     const Round& round, db::Transaction& transaction, const Inputs& inputs) const {
     const auto& renewable = std::get<LockThenRenew>(renewal_plan(queue_)).lock_rows;
     auto found = transaction.run(std::array{query::bind(renewable, inputs)});
@@ -356,8 +395,7 @@ std::vector<Id> LeaseRenewer::LeaseSet::lock_renewable(
     return free;
 }
 
-std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
-    const sql::Statement& statement, db::Result& result) {
+std::map<Id, Timestamp> LeaseSet::read_tokens(const sql::Statement& statement, db::Result& result) {
     std::map<Id, Timestamp> tokens;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         auto row = read_claimed(statement, result, i);
@@ -368,7 +406,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
 
 // Applies the results of a round. A row that still has its old token was skipped because another
 // session had locked it.
-void LeaseRenewer::LeaseSet::apply_results(
+void LeaseSet::apply_results(
     Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
     std::vector<LeaseTable::Holder> lost;
     std::size_t renewed = 0;
@@ -386,15 +424,18 @@ void LeaseRenewer::LeaseSet::apply_results(
     unanswered_since_ = Timestamp::max();
     end_round();
     lock.unlock();
-    if (renewed > 0) callbacks_.renewed(renewed);
-    for (const auto& [id, signal] : lost) {
-        signal->raise_lost();
-        callbacks_.lost(id);
-    }
+    for (const auto& one : lost) one.signal->lost = true;
+    if (renewed == 0 && lost.empty()) return;
+    call_back([this, renewed, lost] {
+        for (const auto& [id, signal] : lost) {
+            signal->raise_lost();
+            callbacks_.lost(id);
+        }
+        if (renewed > 0) callbacks_.renewed(renewed);
+    });
 }
 
-void LeaseRenewer::LeaseSet::failed(
-    Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
+void LeaseSet::failed(Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
     const auto unconfirmed = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
     for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
     if (!error.connection_lost() && error.code() != ErrorCode::connect &&
@@ -404,11 +445,13 @@ void LeaseRenewer::LeaseSet::failed(
     lock.unlock();
     if (error.cause() == ErrorCause::lock_not_available || error.cause() == ErrorCause::conflict)
         return; // not reported unless a lease expires as a result
-    callbacks_.error(queue_.located(
-        Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
+    call_back([this, error] {
+        callbacks_.error(queue_.located(
+            Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
+    });
 }
 
-void LeaseRenewer::LeaseSet::end_round() {
+void LeaseSet::end_round() {
     lease_table_.end_round(queue_.clock.now() + RenewalTiming{queue_.lease}.pause());
     schedule_tasks();
     round_ended_.notify_all();

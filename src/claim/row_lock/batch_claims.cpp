@@ -51,6 +51,17 @@ SharedSession& session_of(const FinishedJob& finished) {
     return static_cast<BatchClaim&>(*finished.held).session;
 }
 
+// Runs the effects of the jobs that have no error.
+db::RunResult run_batch_effects(
+    db::Connection& session, std::span<const FinishedJob> rows,
+    std::span<const std::optional<Error>> errors, LockWaitWarning& warning) {
+    std::vector<db::Call> calls;
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+        if (!errors[i]) calls = effect_calls(rows[i].settlement.effects, std::move(calls));
+    }
+    return calls.empty() ? db::RunResult() : session.try_run({calls, {.lock_wait = &warning}});
+}
+
 class RowLockBatches final : public Claims {
 public:
     RowLockBatches(
@@ -177,6 +188,8 @@ void RowLockBatches::settle_with_writes(
         if (first[i] < first[i + 1]) errors[i] = check(session, batch[i], results[first[i]]);
         if (errors[i]) throw Error(*errors[i]);
     }
+    if (const auto ran = run_batch_effects(session, batch, errors, warning); ran.error)
+        throw Error(*ran.error);
 }
 
 // Fills `first` with the index of each row's first call, followed by the number of calls.
@@ -202,13 +215,14 @@ void RowLockBatches::settle(
     if (calls.empty()) return;
     if (check_constraints_) calls.push_back(query::bind(*check_constraints_, {}));
     session.savepoint();
-    const auto settled = session.try_run({calls, {.lock_wait = &warning}});
+    auto settled = session.try_run({calls, {.lock_wait = &warning}});
     if (!settled.error) {
         for (std::size_t i = 0; i < rows.size(); ++i) {
             if (first[i] < first[i + 1])
                 errors[i] = check(session, rows[i], settled.results[first[i]]);
         }
-        return;
+        settled = run_batch_effects(session, rows, errors, warning);
+        if (!settled.error) return;
     }
     if (db::capture_error([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
         throw Error(*settled.error); // the error aborted the whole transaction

@@ -33,7 +33,7 @@ public:
 private:
     [[nodiscard]] db::RunResult settle_again(
         db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
-        LockWaitWarning& warning);
+        const Effects& effects, LockWaitWarning& warning);
     [[nodiscard]] ClaimResult to_jobs(RowLocks::Locked locked, WatchedSession session);
 
     const Queue& queue_;
@@ -70,7 +70,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() ||
+    if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() || !finished.settlement.effects.empty() ||
         finished.held->wrote())
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
@@ -110,12 +110,15 @@ void RowLockClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
     if (calls.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
-    auto settled = commits_writes
-                       ? ack_with_writes(queue_, *session, calls, held.content, &warning)
-                       : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
+    const auto& effects = settlement.effects;
+    auto settled =
+        commits_writes || !effects.empty()
+            ? commit_if_settled(
+                  queue_, *session, calls, effects, held.content, {.lock_wait = &warning})
+            : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
     if (settled.error && settled.error->cause() == ErrorCause::conflict &&
         queue_.table.locks_separately() && !commits_writes)
-        settled = settle_again(*session, static_cast<SessionClaim&>(held), calls, warning);
+        settled = settle_again(*session, static_cast<SessionClaim&>(held), calls, effects, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content);
 }
 
@@ -123,7 +126,7 @@ void RowLockClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
 // settlement. In the rare case that another worker claims the row first, the job runs again.
 db::RunResult RowLockClaims::settle_again(
     db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
-    LockWaitWarning& warning) {
+    const Effects& effects, LockWaitWarning& warning) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
         queue_.database.count_conflict();
@@ -138,7 +141,10 @@ db::RunResult RowLockClaims::settle_again(
                     "a conflict aborted the transaction that locked the row, and another worker "
                     "has since claimed it, or another session has locked or changed it; "
                     "the outcome was not saved and the job may run again");
-            return session.run(settling, {.commit = true, .lock_wait = &warning});
+            auto ran = commit_if_settled(
+                queue_, session, settling, effects, held.content, {.lock_wait = &warning});
+            if (ran.error) throw Error(*ran.error);
+            return std::move(ran.results);
         });
         if (session.in_transaction()) session.rollback();
         if (!settled.error || settled.error->cause() != ErrorCause::conflict || attempt == tries)

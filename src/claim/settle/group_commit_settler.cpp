@@ -4,6 +4,7 @@
 #include "base/backoff.hpp"
 #include "claim/custom_statements.hpp"
 #include "db/conflict_retry.hpp"
+#include "query/two_phase_commit.hpp"
 
 #include <algorithm>
 #include <array>
@@ -95,8 +96,10 @@ void Settler::SettleQueue::abandon() noexcept {
     }
 }
 
-Settler::Settler(db::Database& database) : database_(database) {
-    fast_.thread = std::jthread([this] { run(fast_); });
+Settler::Settler(db::Database& database) : database_(database) { start(fast_); }
+
+void Settler::start(Lane& lane) {
+    if (!lane.thread.joinable()) lane.thread = std::jthread([this, &lane] { run(lane); });
 }
 
 Settler::~Settler() {
@@ -110,7 +113,7 @@ Settler::~Settler() {
 // threads.
 bool Settler::start_slow_lane() noexcept try {
     if (database_.pool() == nullptr) return false;
-    if (!slow_.thread.joinable()) slow_.thread = std::jthread([this] { run(slow_); });
+    start(slow_);
     return true;
 } catch (const std::system_error&) {
     return false;
@@ -293,6 +296,10 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
     const auto calls = batch.calls();
     auto limits = items.front().source->queue_.limits();
     limits.lock = settlement_lock_timeout;
+    if (std::ranges::any_of(items, [](const Item& one) { return !one.settlement.effects.empty(); }))
+        return commit_with_effects(items, limits, [&](db::Transaction& transaction) {
+            return batch.changed(transaction.run(calls));
+        });
     return batch.changed(
         db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
 }
@@ -301,26 +308,48 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
 bool Settler::commit_alone(const Item& item) {
     auto limits = item.source->queue_.limits();
     limits.lock = expired_while_blocked(item) ? max_blocked_delay : settlement_lock_timeout;
-    return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) {
-        if (confirms_token(item.source->queue_, item.settlement))
-            return commit_custom(item, token, limits);
+    const auto& queue = item.source->queue_;
+    const auto& job = item.held->content;
+    return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) -> bool {
+        const bool is_custom = confirms_token(queue, item.settlement);
         const auto calls =
-            settlement_calls(item.source->queue_, item.held->content, item.settlement, token);
-        return !changed_nothing(
-            db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
+            is_custom ? SettlementCalls() : settlement_calls(queue, job, item.settlement, token);
+        if (!is_custom && item.settlement.effects.empty())
+            return !changed_nothing(
+                db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
+        const auto change = [&](db::Transaction& transaction) {
+            const auto run = query::run_in(transaction);
+            return std::vector{
+                is_custom ? settle_with_custom_sql(queue, job, item.settlement, token, run)
+                          : !changed_nothing(transaction.run(calls))};
+        };
+        return commit_with_effects({&item, 1}, limits, change).front();
     });
 }
 
-bool Settler::commit_custom(const Item& item, Timestamp token, const db::Limits& limits) {
-    bool settled = false;
+std::vector<bool> Settler::commit_with_effects(
+    std::span<const Item> items, const db::Limits& limits,
+    const std::function<std::vector<bool>(db::Transaction&)>& change) {
+    const auto spread = std::ranges::find_if(items, [](const Item& one) {
+        return !one.settlement.effects.empty() && one.source->queue_.table.bucketed();
+    });
+    std::vector<bool> changed;
     const auto work = [&](db::Transaction& transaction) {
-        settled = settle_with_custom_sql(
-            item.source->queue_, item.held->content, item.settlement, token,
-            query::run_in(transaction));
-        return transaction.finish({});
+        if (spread != items.end()) {
+            const auto& queue = spread->source->queue_;
+            query::require_two_phase_commit(
+                query::run_in(transaction), {queue.dialect, queue.table},
+                spread->held->content.bucket);
+        }
+        changed = change(transaction);
+        std::vector<db::Call> calls;
+        for (std::size_t i = 0; i < items.size(); ++i) {
+            if (changed[i]) calls = effect_calls(items[i].settlement.effects, std::move(calls));
+        }
+        return transaction.finish(calls);
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(work, limits); });
-    return settled;
+    return changed;
 }
 
 void Settler::settle_alone(Item& item, Round& round) {
@@ -521,7 +550,7 @@ bool Settler::expired_while_blocked(const Item& item) {
 void Settler::prepare_leases(std::span<Item> items) const {
     const auto margin = database_.max_lock_wait(settlement_lock_timeout);
     const auto needed_until = items.front().source->queue_.clock.now() + margin;
-    std::map<LeaseRenewer::LeaseSet*, std::vector<LeaseTable::Number>> expiring;
+    std::map<LeaseSet*, std::vector<LeaseTable::Number>> expiring;
     for (auto& item : items) {
         auto* const leases = item.source->leases_;
         if (leases == nullptr) continue;

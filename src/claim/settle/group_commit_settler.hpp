@@ -2,7 +2,7 @@
 #pragma once
 
 #include "claim/claims.hpp"
-#include "claim/lease/lease_renewer.hpp"
+#include "claim/lease/lease_set.hpp"
 #include "claim/lease/lease_table.hpp"
 #include "claim/settle/settlement_batch.hpp"
 
@@ -44,7 +44,7 @@ public:
         // `leases` is null for strategies without leases. All arguments must outlive this object.
         SettleQueue(
             Settler& settler, const Queue& queue, const ClaimCallbacks& callbacks,
-            LeaseRenewer::LeaseSet* leases = nullptr)
+            LeaseSet* leases = nullptr)
             : settler_(settler), queue_(queue), callbacks_(callbacks), leases_(leases) {}
         ~SettleQueue() { settler_.finish(*this); }
         SettleQueue(const SettleQueue&) = delete;
@@ -74,7 +74,7 @@ public:
         Settler& settler_;
         const Queue& queue_;
         const ClaimCallbacks& callbacks_;
-        LeaseRenewer::LeaseSet* leases_;
+        LeaseSet* leases_;
         std::size_t pending_ = 0; // pending outcomes; guarded by the settler's mutex
         std::atomic<bool> abandoned_{false};
     };
@@ -117,6 +117,7 @@ private:
         std::jthread thread;
     };
 
+    void start(Lane& lane);
     void run(Lane& lane);
     [[nodiscard]] bool start_slow_lane() noexcept;
     void schedule(Item item);
@@ -157,7 +158,11 @@ private:
     [[nodiscard]] std::vector<bool> commit_batch(
         std::span<const Item> items, SettlementBatch& batch);
     [[nodiscard]] bool commit_alone(const Item& item);
-    [[nodiscard]] bool commit_custom(const Item& item, Timestamp token, const db::Limits& limits);
+    // Commits `change`, which returns for each item whether it changed its row, and the effects of
+    // those that it did change.
+    [[nodiscard]] std::vector<bool> commit_with_effects(
+        std::span<const Item> items, const db::Limits& limits,
+        const std::function<std::vector<bool>(db::Transaction&)>& change);
 
     db::Database& database_;
     std::mutex mutex_;

@@ -14,6 +14,7 @@ namespace {
 // Returns no statements if releasing the lock is enough.
 std::span<const sql::Statement> statements_for(const Queue& queue, const Settlement& settlement) {
     const auto& plan = queue.plan.settlement;
+    if (settlement.change) return {settlement.change.get(), 1};
     if (const auto* custom = custom_settlement(queue, settlement)) return {custom, 1};
     if (settlement.unstarted)
         return settlement.kind == Outcome::Kind::retry ? plan.release : plan.release_later;

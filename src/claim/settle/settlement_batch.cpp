@@ -21,7 +21,8 @@ void SettlementBatch::add(
     Timestamp token) {
     ++count_;
     const bool ack =
-        !settlement.unstarted && custom_settlement(queue, settlement) == nullptr &&
+        !settlement.unstarted && !settlement.change &&
+        custom_settlement(queue, settlement) == nullptr &&
         (settlement.kind == Outcome::Kind::ack || settlement.kind == Outcome::Kind::drop);
     const auto* by_list = std::get_if<sql::SettlementPlan::ByList>(&queue.plan.settlement.batching);
     if (!ack || by_list == nullptr) {

@@ -1,4 +1,4 @@
-// The watchdog thread that shuts down sockets whose deadline has passed.
+// Shuts down sockets whose deadline has passed.
 #include "db/mysql/socket_watchdog.hpp"
 
 #include <sys/socket.h>
@@ -7,12 +7,6 @@
 
 namespace rowq::detail::db {
 
-SocketWatchdog::~SocketWatchdog() {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-    changed_.notify_one();
-}
-
 SocketWatchdog::Timeout::Timeout(SocketWatchdog& watchdog, int socket, Time at)
     : watchdog_(watchdog), socket_(socket), at_(at) {
     const std::lock_guard lock(watchdog_.mutex_);
@@ -20,7 +14,7 @@ SocketWatchdog::Timeout::Timeout(SocketWatchdog& watchdog, int socket, Time at)
     const Time due = std::min(at, watchdog_.end_);
     if (due >= watchdog_.next_) return;
     watchdog_.next_ = due;
-    watchdog_.changed_.notify_one();
+    watchdog_.service_.wake(due);
 }
 
 SocketWatchdog::Timeout::~Timeout() {
@@ -37,29 +31,23 @@ void SocketWatchdog::set_shutdown_deadline(Time at) noexcept {
     const std::lock_guard lock(mutex_);
     end_ = at;
     next_ = Time::min();
-    changed_.notify_one();
+    service_.wake();
 }
 
-void SocketWatchdog::run() {
-    std::unique_lock lock(mutex_);
-    while (!stopping_) {
-        const Time now = std::chrono::steady_clock::now();
-        next_ = Time::max();
-        for (Timeout* const entry : timeouts_) {
-            const Time due = std::min(entry->at_, end_);
-            if (entry->expired_) continue;
-            if (due > now) {
-                next_ = std::min(next_, due);
-                continue;
-            }
-            entry->expired_ = true;
-            ::shutdown(entry->socket_, SHUT_RDWR);
+SocketWatchdog::Time SocketWatchdog::shut_down_expired(Time now) {
+    const std::lock_guard lock(mutex_);
+    next_ = Time::max();
+    for (Timeout* const entry : timeouts_) {
+        const Time due = std::min(entry->at_, end_);
+        if (entry->expired_) continue;
+        if (due > now) {
+            next_ = std::min(next_, due);
+            continue;
         }
-        if (next_ == Time::max())
-            changed_.wait(lock);
-        else
-            changed_.wait_until(lock, next_);
+        entry->expired_ = true;
+        ::shutdown(entry->socket_, SHUT_RDWR);
     }
+    return next_;
 }
 
 } // namespace rowq::detail::db

@@ -1,24 +1,21 @@
 // Deadlines for blocking calls into the MySQL client library.
 #pragma once
 
+#include "runtime/service.hpp"
+
 #include <chrono>
-#include <condition_variable>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 namespace rowq::detail::db {
 
 // The library's own timeouts are whole seconds and are fixed at connection time. Instead, a
-// watchdog thread shuts the socket down at the deadline, which fails the blocked call. Thread safe.
+// service shuts the socket down at the deadline, which fails the blocked call. Thread safe.
 class SocketWatchdog {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    SocketWatchdog() : thread_([this] { run(); }) {}
-    ~SocketWatchdog();
-    SocketWatchdog(const SocketWatchdog&) = delete;
-    SocketWatchdog& operator=(const SocketWatchdog&) = delete;
+    SocketWatchdog() { service_.start(runtime::never); }
 
     // Enforces a deadline during its lifetime. The socket must stay open until it is destroyed.
     class Timeout {
@@ -42,16 +39,14 @@ public:
     void set_shutdown_deadline(Time at) noexcept;
 
 private:
-    void run();
+    [[nodiscard]] Time shut_down_expired(Time now);
 
     mutable std::mutex mutex_;
-    std::condition_variable changed_;
     std::vector<Timeout*> timeouts_;
     Time end_ = Time::max();
-    // When the thread next wakes up. Only an earlier timeout has to notify it, which is rare.
+    // When the service next runs. Only an earlier timeout has to wake it, which is rare.
     Time next_ = Time::max();
-    bool stopping_ = false;
-    std::jthread thread_; // declared last, because it uses the other members
+    runtime::Service service_{{}, [this](Time now) { return shut_down_expired(now); }};
 };
 
 } // namespace rowq::detail::db

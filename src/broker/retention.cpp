@@ -1,10 +1,15 @@
-#include "broker/pruner.hpp"
+#include "broker/retention.hpp"
 
+#include "base/backoff.hpp"
 #include "base/value_conversions.hpp"
+#include "sql/bulk_changes.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <exception>
+#include <optional>
+#include <span>
 #include <utility>
 
 namespace rowq::detail::broker {
@@ -14,14 +19,61 @@ namespace {
 constexpr std::int64_t pruned_page_rows = 500;
 constexpr std::chrono::milliseconds pruning_lock_timeout{500};
 
+// Shortens a wait by up to half, so that processes that started together do not prune together.
+runtime::Time after_jittered(std::chrono::steady_clock::duration wait) {
+    return runtime::Time::clock::now() + wait -
+           std::chrono::duration_cast<runtime::Time::duration>(wait * (random_jitter() / 2));
+}
+
 } // namespace
 
-Pruner::Pruner(const consume::Consumer& consumer, JobState state, std::chrono::milliseconds age)
+// Walks through the table in id order, one small page per step, so it needs no other index and no
+// statement reads many rows. Not thread safe.
+class Retention::Pruner {
+public:
+    using Duration = std::chrono::steady_clock::duration;
+
+    // `state` is done or dead. Throws `invalid_config` if the subscription cannot prune such jobs.
+    // The consumer must outlive the pruner.
+    Pruner(const consume::Consumer& consumer, JobState state, std::chrono::milliseconds age);
+
+    struct Progress {
+        std::size_t deleted = 0;
+        bool finished = false; // the next step starts a new pass
+    };
+    // Examines one page. Throws Error if the database fails; the next step then skips the page if
+    // it could be read, so that a row that cannot be deleted does not stop the pass. After a lock
+    // timeout, it tries the page again.
+    Progress step();
+
+    // The time between passes: a tenth of the age, from 1 s to 1 h.
+    [[nodiscard]] Duration interval() const noexcept;
+    [[nodiscard]] const consume::Reporter& reporter() const noexcept {
+        return consumer_.reporter();
+    }
+    runtime::Time due; // of its next step
+
+private:
+    void check() const;
+    [[nodiscard]] sql::JobView view() const;
+    std::size_t remove(const sql::BulkStatements& statements, std::span<const Id> ids) const;
+    [[nodiscard]] std::vector<db::Call> calls_for(
+        const sql::Statement& statement, std::span<const Id> ids) const;
+
+    const consume::Consumer& consumer_;
+    const claim::Queue& queue_ = consumer_.queue();
+    JobState state_;
+    std::chrono::milliseconds age_;
+    std::optional<query::Position> cursor_;
+};
+
+Retention::Pruner::Pruner(
+    const consume::Consumer& consumer, JobState state, std::chrono::milliseconds age)
     : consumer_(consumer), state_(state), age_(age) {
     check();
 }
 
-void Pruner::check() const {
+void Retention::Pruner::check() const {
     const auto& config = consumer_.config();
     const auto require = [&](bool condition, std::string_view text) {
         if (condition) return;
@@ -59,14 +111,16 @@ void Pruner::check() const {
             : "no column tells a job's age: describe failed_at, locked_at or created_at");
 }
 
-sql::JobView Pruner::view() const { return {{queue_.dialect, consumer_.config().table}}; }
+sql::JobView Retention::Pruner::view() const {
+    return {{queue_.dialect, consumer_.config().table}};
+}
 
-Pruner::Duration Pruner::interval() const noexcept {
+Retention::Pruner::Duration Retention::Pruner::interval() const noexcept {
     return std::clamp<std::chrono::milliseconds>(
         age_ / 10, std::chrono::seconds(1), std::chrono::hours(1));
 }
 
-Pruner::Progress Pruner::step() {
+Retention::Pruner::Progress Retention::Pruner::step() {
     JobFilter filter{.state = state_};
     if (!consumer_.config().queue.empty()) filter.queue = consumer_.config().queue;
     const auto now = queue_.clock.now();
@@ -101,7 +155,8 @@ Pruner::Progress Pruner::step() {
 }
 
 // Both statements test the rows again, so a job that was redriven meanwhile stays.
-std::size_t Pruner::remove(const sql::BulkStatements& statements, std::span<const Id> ids) const {
+std::size_t Retention::Pruner::remove(
+    const sql::BulkStatements& statements, std::span<const Id> ids) const {
     const auto work = [&](db::Transaction& transaction) {
         std::vector<Id> locked;
         for (const auto& rows : transaction.run(calls_for(statements.lock, ids))) {
@@ -119,7 +174,7 @@ std::size_t Pruner::remove(const sql::BulkStatements& statements, std::span<cons
     return static_cast<std::size_t>(deleted);
 }
 
-std::vector<db::Call> Pruner::calls_for(
+std::vector<db::Call> Retention::Pruner::calls_for(
     const sql::Statement& statement, std::span<const Id> ids) const {
     const auto now = queue_.clock.now();
     std::vector<db::Call> calls;
@@ -129,6 +184,50 @@ std::vector<db::Call> Pruner::calls_for(
         calls.push_back(query::bind(statement, {.now = now, .ids = queue_.dialect.list_of(ids)}));
     }
     return calls;
+}
+
+Retention::Retention(const runtime::Runtime& runtime, const Consumers& consumers)
+    : service_(runtime, [this](runtime::Time now) { return step(now); }) {
+    const auto first = after_jittered(std::chrono::seconds(1));
+    for (const auto& consumer : consumers) {
+        const auto& options = *consumer->config().options;
+        for (const auto& [state, age] :
+             {std::pair(JobState::done, options.keep_done), {JobState::dead, options.keep_dead}}) {
+            if (!age) continue;
+            pruners_.push_back(std::make_unique<Pruner>(*consumer, state, *age));
+            pruners_.back()->due = first;
+        }
+    }
+}
+
+Retention::~Retention() = default;
+
+runtime::Time Retention::step(runtime::Time now) {
+    auto& pruner = **std::ranges::min_element(pruners_, {}, &Pruner::due);
+    if (now < pruner.due) return pruner.due;
+    const auto rest = prune(pruner, now);
+    return runtime::Time::clock::now() + rest;
+}
+
+// Works half of the time while there are jobs to delete, and a tenth while it only searches.
+runtime::Time::duration Retention::prune(Pruner& pruner, runtime::Time started) const {
+    constexpr std::chrono::seconds max_rest{1}, max_wait_after_error{30};
+    try {
+        const auto [deleted, finished] = pruner.step();
+        const auto now = runtime::Time::clock::now();
+        pruner.due = finished ? after_jittered(pruner.interval()) : now;
+        return std::min<Pruner::Duration>((now - started) * (deleted > 0 ? 1 : 9), max_rest);
+    } catch (...) {
+        const auto error = pruner.reporter().to_error(std::current_exception(), "pruning");
+        pruner.due = runtime::Time::clock::now(); // lets the other pruners go first
+        const bool contended = error.cause() == ErrorCause::lock_not_available ||
+                               error.cause() == ErrorCause::conflict;
+        if (service_.stopping() || contended) return max_rest;
+        pruner.reporter().report_error(error);
+    }
+    pruner.due =
+        after_jittered(std::min<Pruner::Duration>(pruner.interval(), max_wait_after_error));
+    return max_rest;
 }
 
 } // namespace rowq::detail::broker

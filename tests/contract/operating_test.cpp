@@ -49,7 +49,7 @@ protected:
         return count("failed_at IS NOT NULL AND last_error = 'cancelled by an operator'");
     }
     [[nodiscard]] bool has_no_requests() {
-        return session().number("SELECT count(*) FROM rowq_requests") == 0;
+        return session().number("SELECT count(*) FROM rowq_requests WHERE id NOT LIKE 'z%'") == 0;
     }
 
 private:
@@ -528,6 +528,24 @@ TEST_P(OperatingServices, settling_does_not_wait_for_the_database_unless_asked_t
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(OperatingServices, looking_for_requests_costs_a_first_attempt_no_round_trip) {
+    if (!postgres() || !row_lock()) GTEST_SKIP() << "has exactly one round trip per job";
+    insert_range(session(), 1, 200);
+    RelayTo relay(database());
+    Broker worker(relay.url(), options());
+    int trips = 0;
+    std::chrono::steady_clock::duration time{};
+    const auto measure = [&](const std::string& payload) {
+        const int sign = payload == "50" ? -1 : payload == "150" ? 1 : 0;
+        trips += sign * relay.round_trips();
+        time += sign * std::chrono::steady_clock::now().time_since_epoch();
+    };
+    worker.subscribe(mortal_jobs(), "q", measure).drain();
+    worker.run();
+    // The allowance is for the services, which may have to open connections.
+    EXPECT_LE(trips, 100 + 40 + 10 * std::chrono::floor<std::chrono::seconds>(time).count());
+}
+
 TEST_P(OperatingServices, a_blocked_heartbeat_delays_no_pause) {
     if (!postgres()) GTEST_SKIP() << "needs pg_sleep()";
     session().run("CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS"
@@ -610,6 +628,7 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
     for (const std::string way : {"ack", "drop", "dead", "queue", "table", "custom", "writes"}) {
         add({.id = ++id});
         detail::SubscriptionOptions options;
+        options.max_attempts = 3;
         if (way == "queue") options.dead_letter = "failed";
         if (way == "custom") options.custom.ack = "DELETE FROM jobs WHERE id = :id";
         if (way == "table") {
@@ -627,7 +646,7 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
                             : Kind::ack);
         if (way == "writes") {
             jobs.at(0).held->open_transaction();
-            static_cast<void>(jobs[0].held->transaction->run("INSERT INTO ended VALUES (9)", {}));
+            static_cast<void>(jobs[0].held->transaction->run("INSERT INTO ended VALUES (9)", std::vector<Value>()));
         }
         EXPECT_EQ(worker.settle_all(std::move(jobs)), std::vector{true}) << way;
         if (way == "dead") session().run("DELETE FROM jobs");

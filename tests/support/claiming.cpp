@@ -2,7 +2,7 @@
 #include "support/claiming.hpp"
 
 #include "claim/claim_cursor.hpp"
-#include "support/eventually.hpp"
+#include "claim/session_claim.hpp"
 
 #include <chrono>
 #include <future>
@@ -75,7 +75,7 @@ std::vector<bool> Claiming::settle_all(std::vector<detail::claim::FinishedJob> j
     else
         for (auto& job : jobs) static_cast<void>(claims_->settle_and_claim(std::move(job), {}));
     std::vector<bool> succeeded;
-    for (const auto& result : results) succeeded.push_back(!error_of([&] { result->get(); }));
+    for (const auto& result : results) succeeded.push_back(!detail::claim::failure_of([&] { result->get(); }));
     return succeeded;
 }
 

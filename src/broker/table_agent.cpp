@@ -223,8 +223,7 @@ void TableAgent::apply(const control::Directives& directives) {
     for (auto* consumer : consumers_) {
         const auto& config = consumer->config();
         consumer->set_paused(
-            is_paused(config.queue, paused),
-            config.table.all_groups() ? paused : Names());
+            is_paused(config.queue, paused), config.table.all_groups() ? paused : Names());
     }
     has_directives_ = true;
 }

@@ -58,8 +58,7 @@ private:
     // Pauses the consumers and returns true while the control tables look half restored.
     [[nodiscard]] bool waits_for_restore();
     void apply(const control::Directives& directives);
-    [[nodiscard]] bool is_paused(
-        const std::string& queue, const Names& paused);
+    [[nodiscard]] bool is_paused(const std::string& queue, const Names& paused);
     [[nodiscard]] Time interrupt_cancelled_jobs(Time now);
     void complete_requests(const control::SharedState& tables);
     void complete(const control::CancelRequest& request, const control::SharedState& tables);

@@ -628,7 +628,7 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
     for (const std::string way : {"ack", "drop", "dead", "queue", "table", "custom", "writes"}) {
         add({.id = ++id});
         detail::SubscriptionOptions options;
-        options.max_attempts = 3;
+        if (way == "queue" || way == "table") options.max_attempts = 3;
         if (way == "queue") options.dead_letter = "failed";
         if (way == "custom") options.custom.ack = "DELETE FROM jobs WHERE id = :id";
         if (way == "table") {
@@ -646,7 +646,8 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
                             : Kind::ack);
         if (way == "writes") {
             jobs.at(0).held->open_transaction();
-            static_cast<void>(jobs[0].held->transaction->run("INSERT INTO ended VALUES (9)", std::vector<Value>()));
+            static_cast<void>(jobs[0].held->transaction->run(
+                "INSERT INTO ended VALUES (9)", std::vector<Value>()));
         }
         EXPECT_EQ(worker.settle_all(std::move(jobs)), std::vector{true}) << way;
         if (way == "dead") session().run("DELETE FROM jobs");

@@ -75,7 +75,8 @@ std::vector<bool> Claiming::settle_all(std::vector<detail::claim::FinishedJob> j
     else
         for (auto& job : jobs) static_cast<void>(claims_->settle_and_claim(std::move(job), {}));
     std::vector<bool> succeeded;
-    for (const auto& result : results) succeeded.push_back(!detail::claim::failure_of([&] { result->get(); }));
+    for (const auto& result : results)
+        succeeded.push_back(!detail::claim::failure_of([&] { result->get(); }));
     return succeeded;
 }
 

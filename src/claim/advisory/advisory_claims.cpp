@@ -359,8 +359,8 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() || !finished.settlement.effects.empty() ||
-        claims_in_two_steps())
+    if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() ||
+        !finished.settlement.effects.empty() || claims_in_two_steps())
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;

@@ -70,8 +70,8 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     FinishedJob finished, const ClaimRequest& request) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() || !finished.settlement.effects.empty() ||
-        finished.held->wrote())
+    if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() ||
+        !finished.settlement.effects.empty() || finished.held->wrote())
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;

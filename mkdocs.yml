@@ -53,6 +53,7 @@ nav:
           - Commit writes with the ack: docs/transactions.md
           - Handle jobs in batches: docs/batches.md
           - Use coroutines: docs/asynchronous.md
+          - Receive jobs without a handler: docs/receiving.md
           - Post jobs over HTTP: docs/http-handlers.md
           - Replace rowq's SQL: docs/custom-sql.md
           - Test your handlers: docs/testing.md

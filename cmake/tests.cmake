@@ -77,8 +77,8 @@ foreach(folder unit golden contract faults cli)
 endforeach()
 
 # The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
-set(core_tests advisory batches deferred failover file_locks handler_options lease_takeover leases
-    limits metrics mysql_parameters operating partition_keys postgres_driver row_lock schedules
+set(core_tests admission advisory batches deferred failover file_locks handler_options lease_takeover leases
+    limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver schedules
     shutdown sqlite_writer stopping transactions wake_ups worker_pools)
 list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")
 list(REMOVE_ITEM contract_tests ${core_tests})

@@ -6,4 +6,5 @@
 #include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/publisher.hpp>
+#include <rowq/receiver.hpp>
 #include <rowq/standard_table.hpp>

@@ -20,6 +20,10 @@
 namespace rowq {
 
 namespace detail {
+namespace consume {
+class Inbox;
+} // namespace consume
+
 inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
 inline constexpr int max_key_weight = 1'000;
 
@@ -50,6 +54,7 @@ struct SubscriptionOptions {
     CustomSql custom;
     std::optional<std::chrono::milliseconds> keep_done;
     std::optional<std::chrono::milliseconds> keep_dead;
+    std::shared_ptr<consume::Inbox> inbox; // set if a Receiver takes the jobs
 };
 } // namespace detail
 

@@ -270,7 +270,7 @@ Admission::Admission(
 
 Terms Admission::terms(Time now) const {
     using Prefetch = Terms::Prefetch;
-    Terms terms{.open = !paused_, .version = version_};
+    Terms terms{.open = !paused_ && !suspended_, .version = version_};
     // A new key cannot overtake prefetched jobs, and those also occupy slots.
     if (queue_.table.fair() || limited_) terms.prefetch = Prefetch::minimal;
     // By the end of a job, a shared worker may belong to another queue.

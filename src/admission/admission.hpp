@@ -97,6 +97,9 @@ public:
     // whether anything has changed.
     bool set_pauses(bool paused, const Names& groups);
     bool set_limits(const Limits& limits, std::shared_ptr<const sql::LimitSql> sql);
+    void set_suspended(bool suspended) noexcept {
+        suspended_ = suspended;
+    } // the program's own pause
     [[nodiscard]] bool paused() const noexcept { return paused_; }
     [[nodiscard]] bool limited() const noexcept { return limited_; }
     // Counts a running job against the limits that were set after its claim.
@@ -138,6 +141,7 @@ private:
     const claim::ErrorCallback report_;
     CustomClaim custom_claim_{queue_, strategy_};
     Limiter limiter_;
+    std::atomic<bool> suspended_ = false;
     std::atomic<bool> has_backlog_ = false;
     std::atomic<Time> jobs_wait_until_{}; // due jobs are assumed to exist until then
 

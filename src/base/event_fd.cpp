@@ -24,6 +24,11 @@ EventFd::~EventFd() { close(event_); }
 
 void EventFd::set() noexcept { eventfd_write(event_, 1); }
 
+void EventFd::clear() noexcept {
+    eventfd_t count = 0;
+    eventfd_read(event_, &count);
+}
+
 bool EventFd::wait(int descriptor) const noexcept {
     std::array<pollfd, 2> sources{{{event_, POLLIN, 0}, {descriptor, POLLIN, 0}}};
     while (poll(sources.data(), sources.size(), -1) < 1) {

@@ -16,6 +16,7 @@ public:
 
     // Makes all current and future waits return immediately. Async-signal-safe.
     void set() noexcept;
+    void clear() noexcept; // undoes set()
 
     // Waits until set() is called, `descriptor` is readable or `until` is reached. Returns true if
     // `descriptor` is readable. Pass -1 to wait without a descriptor. A signal also ends this wait.

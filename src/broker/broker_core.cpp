@@ -4,6 +4,7 @@
 #include "broker/signal_guard.hpp"
 #include "claim/callback_scope.hpp"
 #include "claim/open_queue.hpp"
+#include "consume/inbox.hpp"
 #include "control/registry.hpp"
 #include "query/server_clock.hpp"
 
@@ -207,6 +208,11 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::running ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
+    for (const auto& config : subscriptions_) {
+        auto& options = *config.options;
+        if (options.inbox && !options.max_in_flight)
+            options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
+    }
     connections_ = 0;
     add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;
@@ -320,7 +326,7 @@ void BrokerCore::stop_and_wait() {
         const std::lock_guard lock(mutex_);
         const bool running = state_ == State::running;
         state_ = running ? State::stopping : State::stopped;
-        if (!running) return;
+        if (!running) return close_inboxes();
     }
     request_stop();
     for (auto& agent : agents_) agent.announce_shutdown();
@@ -347,8 +353,16 @@ void BrokerCore::stop_and_wait() {
     router_->stop();
     notifier_->finish();
     stop_services();
+    close_inboxes();
     state_ = State::stopped;
     options_.observer->on({.kind = Event::Kind::stopped, .count = released});
+}
+
+// Also ends the waits of receivers for a start that will not come.
+void BrokerCore::close_inboxes() {
+    for (const auto& config : subscriptions_) {
+        if (config.options->inbox) config.options->inbox->close();
+    }
 }
 
 void BrokerCore::wake(std::string_view table, std::string_view queue) {

@@ -73,6 +73,7 @@ private:
     void stop_services();
     void add_connections(std::size_t count);
     void stop_and_wait();
+    void close_inboxes();
     void stop_if_drained() noexcept;
 
     db::OwningProcess process_;

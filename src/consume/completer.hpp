@@ -56,6 +56,11 @@ public:
     // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
     [[nodiscard]] std::optional<Chained> complete(std::span<Execution> executions);
 
+    // Like complete(), for a thread that must not wait for the database. Throws as settle_owned().
+    void complete_later(Job& job, const Decision& decision) {
+        settle(job, decision, Caller::continues, {});
+    }
+
     // These end a Delivery that the application settles, fails or destroys itself. settle_owned()
     // throws lease_lost or lock_lost if shutdown has already released the job.
     void settle_owned(Job& job, Outcome outcome, Caller caller, Job::SettledCallback callback = {});

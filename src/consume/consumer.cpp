@@ -2,6 +2,8 @@
 #include "consume/consumer.hpp"
 
 #include "base/value_conversions.hpp"
+#include "claim/session_claim.hpp"
+#include "consume/inbox.hpp"
 
 #include <fmt/format.h>
 
@@ -18,21 +20,29 @@ namespace {
 // A subscription with a shorter poll interval polls by itself: the IdlePoller is too imprecise.
 constexpr auto min_shared_poll_interval = 500ms;
 
+// A receiver's workers only claim and release. With row and advisory locks, each claims one job.
+std::size_t worker_count(const SubscriptionOptions& options) {
+    constexpr std::size_t for_receivers = 16;
+    return options.inbox ? for_receivers : options.workers;
+}
+
 SchedulerConfig scheduler_config(
     const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
     const admission::Terms& terms) {
     const auto& options = *config.options;
     const ClaimStrategy strategy = queue.table.strategy();
     return {
-        .workers = options.workers,
+        .workers = worker_count(options),
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
         .max_prefetch = claims.max_prefetch(),
-        .max_concurrent_claims = claims.prefetches() || queue.plan.due_ids ? 1 : options.workers,
+        .max_concurrent_claims =
+            claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.serializes_keys(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         .drains = options.drain,
+        .pulled = options.inbox != nullptr,
         .terms = terms,
         .poll_interval = options.poll_interval,
         .poison =
@@ -74,8 +84,8 @@ Consumer::Consumer(
       scheduler_(
           scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
       workers_(
-          {.max_workers = config.options->workers,
-           .polls_itself = config.options->drain || batch_wait_.enabled() ||
+          {.max_workers = worker_count(*config.options),
+           .polls_itself = config.options->drain || inbox_ != nullptr || batch_wait_.enabled() ||
                            config.options->poll_interval < min_shared_poll_interval},
           context_.threads, context_.idle_workers, [this] { work(); }) {
     std::promise<void> unused;
@@ -115,6 +125,7 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
 }
 
 void Consumer::start() {
+    if (inbox_ != nullptr) inbox_->open(*this);
     const std::lock_guard lock(mutex_);
     if (workers_.size() == 0) workers_.start_worker(); // a wake-up may have started one already
 }
@@ -136,6 +147,7 @@ void Consumer::work() {
         auto action = scheduler_.next(now);
         if (std::holds_alternative<Scheduler::Exit>(action)) break;
         if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
+            signal_receivers(now);
             if (workers_.wait(lock, wait->until, *idle_since)) continue;
             break;
         }
@@ -184,6 +196,76 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
 }
 
+void Consumer::receive(std::size_t max, Time deadline) {
+    Lock lock(mutex_);
+    for (Time now = Time::clock::now();; now = Time::clock::now()) {
+        if (const auto jobs = scheduler_.pull(max, now); !jobs.empty()) {
+            dispatch(now); // the next claim need not wait for the decoding
+            if (hand_over(lock, jobs) > 0) return;
+        } else if (now >= deadline || scheduler_.stopping() || scheduler_.drained()) {
+            scheduler_.leave_demand(max);
+            return dispatch(now);
+        } else {
+            scheduler_.add_demand(max);
+            dispatch(now);
+            receivable_.wait_until(lock, std::min(deadline, scheduler_.next_start_time()));
+            scheduler_.remove_demand(max);
+        }
+    }
+}
+
+// Returns how many of the jobs the handler has kept.
+std::size_t Consumer::hand_over(Lock& lock, const JobList& jobs) {
+    lock.unlock();
+    std::size_t kept = 0;
+    for (const auto& scheduled : jobs) {
+        Job& job = as_job(scheduled);
+        Execution execution{
+            .job = &job, .decision = Decision{.reason = Decision::Reason::no_resources}};
+        try {
+            if (!supervisor_.must_read(job)) execution.decision = policy_.before_run(job);
+            static_cast<void>(executor_.run({&execution, 1}));
+            policy_.after_run({&execution, 1});
+            if (execution.decision)
+                completer_.complete_later(job, *execution.decision);
+            else
+                ++kept;
+        } catch (...) { // out of memory, or shutdown has released the job
+            completer_.drop(job);
+        }
+    }
+    lock.lock();
+    scheduler_.handed_over(jobs);
+    return kept;
+}
+
+// The descriptor is also readable while there is no demand, because only a call can create that.
+void Consumer::signal_receivers(Time now) noexcept {
+    if (inbox_ == nullptr) return;
+    const bool returns =
+        scheduler_.next_start_time() <= now || scheduler_.stopping() || scheduler_.drained();
+    if (returns) receivable_.notify_all();
+    const bool readable = returns || scheduler_.demand() == 0;
+    if (readable == std::exchange(inbox_is_readable_, readable)) return;
+    if (readable)
+        inbox_->readable.set();
+    else
+        inbox_->readable.clear();
+}
+
+void Consumer::set_suspended(bool suspended) {
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    admission_.set_suspended(suspended);
+    scheduler_.set_terms(admission_.terms(now));
+    dispatch(now);
+}
+
+bool Consumer::has_ended() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.stopping() || scheduler_.drained();
+}
+
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
     if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
@@ -212,6 +294,12 @@ Consumer::ClaimReply Consumer::send_claim(
         result.bytes += size_in_bytes(held->content);
         result.jobs.push_back(
             std::make_shared<Job>(std::move(held), config_.table, completer_handle_));
+    }
+    // A receiver cannot wait for this reading. If it fails, the receiver gives the jobs back.
+    for (std::size_t i = 0; inbox_ != nullptr && i < result.jobs.size(); ++i) {
+        if (claim::failure_of(
+                [&] { static_cast<void>(supervisor_.is_named_now(as_job(result.jobs[i]))); }))
+            break;
     }
     for (auto& held : claimed->rejected) {
         const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
@@ -258,6 +346,7 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (!idle || !config_.options->drain || !inspector_.is_drained(scope)) return;
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
+    signal_receivers(Time::clock::now());
     lock.unlock();
     context_.on_drained();
 } catch (...) {
@@ -270,6 +359,7 @@ void Consumer::report_unless_stopping(const Error& error) const {
 
 void Consumer::dispatch(Time now) noexcept {
     rebalance(now);
+    signal_receivers(now);
     if (scheduler_.stopping())
         changed_.notify_all();
     else
@@ -388,7 +478,8 @@ Consumer::Status Consumer::status() const {
     auto& health = status.health;
     const std::lock_guard lock(mutex_);
     status.started = scheduler_.jobs().started();
-    health.busy = health.workers - scheduler_.startable_tasks();
+    health.busy = inbox_ == nullptr ? health.workers - scheduler_.startable_tasks()
+                                    : status.started.size() / config_.max_running();
     health.in_flight = scheduler_.jobs().size();
     health.stuck = static_cast<std::size_t>(
         std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
@@ -462,13 +553,14 @@ void Consumer::release_stale() {
     Lock lock(mutex_);
     const Time now = Time::clock::now();
     scheduler_.release_stale(now);
-    if (rebalance(now) || scheduler_.next_start_time() <= now) dispatch(now);
+    if (rebalance(now) || scheduler_.next_start_time() <= now || inbox_ != nullptr) dispatch(now);
     unlock_and_release(lock);
 }
 
 void Consumer::stop_scheduling() {
     const std::lock_guard lock(mutex_);
     scheduler_.stop();
+    signal_receivers(Time::clock::now());
     workers_.wake_all();
     changed_.notify_all();
 }

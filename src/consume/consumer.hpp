@@ -68,6 +68,12 @@ public:
     bool set_limits(
         const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
 
+    // For a subscription with an Inbox. receive() calls the handler on this thread with up to `max`
+    // jobs, and returns once it has done so, or at the deadline. None of these waits for the database.
+    void receive(std::size_t max, Time deadline);
+    void set_suspended(bool suspended);
+    [[nodiscard]] bool has_ended() const;
+
     struct Status {
         SubscriptionHealth health;
         JobList started;
@@ -121,6 +127,7 @@ private:
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();
     void run_task(Lock& lock, JobList jobs);
+    [[nodiscard]] std::size_t hand_over(Lock& lock, const JobList& jobs);
     void prepare_claim(Scheduler::Claim& claim, Time now); // needs the lock
     [[nodiscard]] ClaimReply send_claim(Scheduler::Claim& claim, claim::FinishedJob* settlement);
     void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
@@ -129,7 +136,8 @@ private:
     [[nodiscard]] JobList started_jobs() const;
 
     void wake_locked(std::string_view group, bool may_be_early);
-    void dispatch(Time now) noexcept; // needs the lock
+    void dispatch(Time now) noexcept;         // needs the lock
+    void signal_receivers(Time now) noexcept; // needs the lock
     bool rebalance(Time now) noexcept { return pool_ && pool_->rebalance(scheduler_, now); }
     void unlock_and_release(Lock& lock) noexcept;
 
@@ -140,6 +148,7 @@ private:
     static inline thread_local const Consumer* current_ = nullptr;
 
     const SubscriptionConfig& config_;
+    Inbox* const inbox_ = config_.options->inbox.get(); // null: workers call the handler
     BrokerContext context_;
     claim::Queue queue_;
     ActivityCounters counters_;
@@ -166,6 +175,8 @@ private:
     Scheduler scheduler_;
     WorkerThreads workers_;
     bool has_claimed_ = false;
+    std::condition_variable receivable_;
+    bool inbox_is_readable_ = false;
 };
 
 } // namespace rowq::detail::consume

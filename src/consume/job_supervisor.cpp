@@ -10,18 +10,29 @@
 
 namespace rowq::detail::consume {
 
+namespace {
+
+// If the row shows an earlier delivery, its holder may have let go or crashed without having seen
+// a request, so only a reading after the claim will do. The jobs of one claim share it.
+Job::Time oldest_valid_reading(const Job& job) {
+    const bool was_held = job.attempt() > 1 || job.content.lease_expired;
+    const auto recently = Job::Time::clock::now() - control::max_request_age;
+    return was_held ? std::max(job.claimed_at(), recently) : recently;
+}
+
+} // namespace
+
 bool JobSupervisor::is_named(const Job& job) const {
     return requests_ && !requests_->naming(job.id()).empty();
 }
 
-// If the row shows an earlier delivery, its holder may have let go or crashed without having seen
-// a request, so only a reading after the claim will do. The jobs of one claim share it.
 bool JobSupervisor::is_named_now(const Job& job) const {
-    if (!requests_) return false;
-    const bool was_held = job.attempt() > 1 || job.content.lease_expired;
-    const Time recently = Time::clock::now() - control::max_request_age;
-    requests_->refresh(was_held ? std::max(job.claimed_at(), recently) : recently);
+    if (requests_) requests_->refresh(oldest_valid_reading(job));
     return is_named(job);
+}
+
+bool JobSupervisor::must_read(const Job& job) const {
+    return watches() && requests_->read_at() < oldest_valid_reading(job);
 }
 
 // The requests are stored before the jobs are listed, so a job that starts meanwhile sees them.

@@ -36,6 +36,7 @@ public:
     // Like is_named(), for a job that is about to start. Reads the requests if what is known is too
     // old for that, and throws Error if that fails.
     [[nodiscard]] bool is_named_now(const Job& job) const;
+    [[nodiscard]] bool must_read(const Job& job) const; // whether is_named_now() would
     // Interrupts the started jobs that are named.
     void interrupt_cancelled() const;
     // Returns the decision that cancels a job under its claim, or nothing if no request that was

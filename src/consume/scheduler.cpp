@@ -46,7 +46,7 @@ Scheduler::Action Scheduler::next(Time now) {
     if (jobs_.next_is_overdue(now)) release_stale(now);
     if (jobs_.has_releases()) return Release{jobs_.take_releases()};
     if (stopping_) return Exit{};
-    const Time start_time = next_start_time();
+    const Time start_time = next_run_time();
     const bool can_start = start_time <= now;
     if (!can_start || (!claimed_since_run_ && jobs_.ready_tasks() * 2 < prefetch_target())) {
         const Time claim_time = next_claim_time(now);
@@ -60,7 +60,7 @@ Scheduler::Action Scheduler::next(Time now) {
 }
 
 Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
-    const Time start_time = next_start_time();
+    const Time start_time = next_run_time();
     return start_time <= now ? start_time : std::min(start_time, next_claim_time(now));
 }
 
@@ -104,7 +104,7 @@ std::size_t Scheduler::free_slots() const noexcept {
 // How many more handler calls could start now: one per free worker, but no more than max_in_flight
 // still allows. That cap does not apply to batch handlers, unless their batch size is 1.
 std::size_t Scheduler::startable_tasks() const noexcept {
-    const std::size_t free = config_.workers - busy_workers_;
+    const std::size_t free = config_.pulled ? demand() : config_.workers - busy_workers_;
     return batches() ? free : std::min(free, free_slots());
 }
 
@@ -129,7 +129,8 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
 
 std::size_t Scheduler::prefetch_target() const noexcept {
     if (terms_.prefetch == Prefetch::none) return 0;
-    if (config_.max_in_flight || batches() || !poison_.allows_prefetch()) return 0;
+    if ((config_.max_in_flight && !config_.pulled) || batches() || !poison_.allows_prefetch())
+        return 0;
     const std::size_t size =
         terms_.prefetch == Prefetch::full
             ? prefetch_.size()
@@ -145,16 +146,18 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (batches() || !prefetches())
         return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
                                           : 0;
+    // Workers that may not run jobs would otherwise claim each time a single one is pulled.
+    if (config_.pulled && supply >= startable_tasks() && supply * 2 >= prefetch_target()) return 0;
 
     // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
     const std::size_t waiting = jobs_.partitions().waiting();
-    const bool fills_slots = config_.max_in_flight && terms_.prefetch != Prefetch::none &&
-                             !terms_.max_wait && !prefetch_.was_reset() &&
-                             poison_.allows_prefetch();
-    const std::size_t demand =
-        fills_slots ? free_slots() : startable_tasks() + saturating_sub(prefetch_target(), waiting);
+    const bool fills_slots = config_.max_in_flight && !config_.pulled &&
+                             terms_.prefetch != Prefetch::none && !terms_.max_wait &&
+                             !prefetch_.was_reset() && poison_.allows_prefetch();
+    std::size_t wanted = startable_tasks() + saturating_sub(prefetch_target(), waiting);
+    if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
     const std::size_t budget =
-        std::min({saturating_sub(demand, supply), prefetch_.max_claim(), terms_.max_claim});
+        std::min({saturating_sub(wanted, supply), prefetch_.max_claim(), terms_.max_claim});
     return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
 }
 
@@ -190,6 +193,27 @@ std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
         return std::nullopt;
     return begin_claim(1, true, now);
+}
+
+// The time until the next call shows how fast the callers work, which sets the prefetch window.
+JobList Scheduler::pull(std::size_t max, Time now) {
+    if (const auto count = static_cast<std::int64_t>(std::exchange(last_pulled_, 0)))
+        prefetch_.record_run(
+            (now - last_pull_) * static_cast<std::int64_t>(config_.workers) / count);
+    JobList jobs;
+    while (jobs.size() < max) {
+        if (jobs_.next_is_overdue(now)) release_stale(now);
+        if (next_start_time() > now) break;
+        jobs.push_back(std::move(jobs_.start_task().front()));
+    }
+    last_pulled_ = jobs.size();
+    last_pull_ = now;
+    if (!jobs.empty()) standing_demand_ = 0;
+    return jobs;
+}
+
+void Scheduler::handed_over(const JobList& jobs) noexcept {
+    for (const auto& job : jobs) jobs_.defer_if_running(*job);
 }
 
 void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now) {
@@ -345,8 +369,11 @@ bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {
 
 void Scheduler::release_stale(Time now) {
     const std::size_t ready = jobs_.ready_tasks();
-    jobs_.release_stale(prefetches() ? now - max_prefetch_wait : Time::min(), now);
-    if (jobs_.ready_tasks() < ready) prefetch_.reset();
+    jobs_.release_stale(
+        prefetches() || config_.pulled ? now - max_prefetch_wait : Time::min(), now);
+    if (jobs_.ready_tasks() == ready) return;
+    prefetch_.reset();
+    standing_demand_ = 0;
 }
 
 void Scheduler::set_terms(const admission::Terms& terms) {

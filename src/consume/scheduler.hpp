@@ -8,6 +8,7 @@
 #include "consume/poll_pacer.hpp"
 #include "consume/prefetch_window.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +32,8 @@ struct SchedulerConfig {
     bool has_partition_keys = false; // jobs with the same key run one at a time
     bool batch_shares_transaction = false;
     bool drains = false;
+    // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
+    bool pulled = false;
     admission::Terms terms = {}; // until set_terms()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
@@ -117,6 +120,19 @@ public:
     // Like next_action_time(), but for running ready jobs only.
     [[nodiscard]] Time next_start_time() const noexcept;
 
+    // Starts up to `max` ready jobs for the caller, who then calls handed_over().
+    [[nodiscard]] JobList pull(std::size_t max, Time now);
+    void handed_over(const JobList& jobs) noexcept;
+    // Demand takes the place of free workers: it is the number of jobs that callers of pull() want.
+    // A caller that waits adds its number for that time. One that leaves empty-handed leaves it
+    // standing, until jobs are pulled or until the jobs that were claimed for it have waited too long.
+    void add_demand(std::size_t jobs) noexcept { waiting_demand_ += jobs; }
+    void remove_demand(std::size_t jobs) noexcept { waiting_demand_ -= jobs; }
+    void leave_demand(std::size_t jobs) noexcept { standing_demand_ = jobs; }
+    [[nodiscard]] std::size_t demand() const noexcept {
+        return std::max(waiting_demand_, standing_demand_);
+    }
+
     void claim_succeeded(const Claim& claim, ClaimResult result, Time now);
     void claim_failed(const Claim& claim, ClaimFailure failure, Time now);
 
@@ -182,6 +198,9 @@ private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
     [[nodiscard]] bool is_open() const noexcept { return !stopping_ && terms_.open; }
+    [[nodiscard]] Time next_run_time() const noexcept {
+        return config_.pulled ? Time::max() : next_start_time();
+    }
     [[nodiscard]] std::size_t free_slots() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
@@ -207,6 +226,10 @@ private:
     std::size_t claims_ = 0;         // claims in progress on workers that have no job
     std::size_t chained_claims_ = 0; // claims in progress that were sent with a settlement
     std::size_t next_batch_size_;
+    std::size_t waiting_demand_ = 0;
+    std::size_t standing_demand_ = 0;
+    std::size_t last_pulled_ = 0; // the jobs of the latest pull(), until the next one
+    Time last_pull_{};
     Grant grant_;
     std::size_t slots_per_claim_ = 1; // of the latest claim; concurrent claims take one each
     Time last_claim_{};               // when the latest claim began

@@ -68,6 +68,8 @@ Findings check_options(const Request& request, db::Kind kind) {
         findings.push_back({ErrorCode::invalid_config, std::string(message), std::string(hint)});
     };
     if (options.workers < 1) reject("a subscription needs at least one worker");
+    if (options.inbox && (options.workers != 1 || options.worker_pool))
+        reject("a receiver has no workers", "use max_in_flight() to bound its jobs");
     if (options.worker_pool && options.worker_pool->name.empty())
         reject("a worker pool needs a name");
     if (options.pool_share.weight < 1 || options.pool_share.weight > 1'000'000)

@@ -20,6 +20,9 @@ struct Access {
     }
     [[nodiscard]] static auto& row_mapper(const auto& table) noexcept { return table.row_mapper_; }
     [[nodiscard]] static auto& config(const auto& options) noexcept { return options.config_; }
+    [[nodiscard]] static auto& options(auto& subscription) noexcept {
+        return *subscription.options_;
+    }
     [[nodiscard]] static auto& core(auto& broker) noexcept { return *broker.core_; }
 
     // Returns the internal state of a Delivery or a Tx.

@@ -630,7 +630,7 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
         detail::SubscriptionOptions options;
         if (way == "queue" || way == "table") options.max_attempts = 3;
         if (way == "queue") options.dead_letter = "failed";
-        if (way == "custom") options.custom.ack = "DELETE FROM jobs WHERE id = :id";
+        if (way == "custom") options.custom.ack = "DELETE FROM jobs WHERE id = {id}";
         if (way == "table") {
             options.dead_letter = "graves";
             session().run("DELETE FROM jobs WHERE id < 5; ALTER TABLE jobs DROP failed_at;"

@@ -90,8 +90,7 @@ public:
     [[nodiscard]] bool maybe_lost() const noexcept { return state_->maybe_lost(); }
 
     /// True once an operator has cancelled or deleted the job. It will not run again, unless it is
-    /// redriven. An ack still completes it; any other outcome is ignored, and giving it
-    /// blocks for up to 1.25 s, until the other processes know of the request.
+    /// redriven. An ack still completes it; any other outcome carries out the cancellation.
     [[nodiscard]] bool cancelled() const noexcept { return state_->cancelled(); }
 
     /// True once the job has exceeded Subscription::timeout().
@@ -114,9 +113,8 @@ public:
 
     /// Starts settling an owned delivery and leaves it empty.
     ///
-    /// With leases, this does not wait for the commit, though it may wait for a renewal in
-    /// progress. The other claim strategies settle before returning. The observer is notified
-    /// either way.
+    /// Does not wait for the database, unless the job's handler used a Tx. The observer is notified
+    /// of the result.
     ///
     /// @param on_settled Called once, on any thread, with null after the commit or with the error
     ///   that settle() would throw. It blocks other settlements, so it must be quick and must not

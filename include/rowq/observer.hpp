@@ -43,7 +43,7 @@ struct Event {
         stopped, ///< shutdown finished; `count` unfinished deliveries were released
         paused,  ///< an operator paused the queue
         resumed, ///< the pause ended
-        /// An operator cancelled or deleted job `job_id`, and its handler's stop token has fired.
+        /// An operator cancelled or deleted job `job_id`. If it is running, its stop token has fired.
         cancelled,
         timed_out, ///< job `job_id` exceeded Subscription::timeout(), and its stop token has fired
         stuck,     ///< the handler of job `job_id` still runs, long after it timed out

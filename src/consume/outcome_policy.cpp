@@ -152,7 +152,7 @@ Decision OutcomePolicy::review(Job& job, const Decision& decision, Job::Time sin
             return std::move(*cancelled);
         }
     } catch (const std::exception&) {
-        failed = true; // the control agent reports lasting failures
+        failed = true; // the TableAgent reports lasting failures
     }
     if (!supervisor_.is_named(job)) return decision;
     delivery_history_.delay(job, control::sync_interval);

@@ -734,7 +734,7 @@ TEST_P(OperatingFifo, a_paused_group_does_not_hold_up_the_others) {
         .poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
-    ASSERT_TRUE(eventually_reported(Event::Kind::released));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     EXPECT_EQ(count("queue = 'a'"), 2);
     admin().resume();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));

@@ -87,6 +87,12 @@ Statement select_keys_recursively(const TableSql& t, const Sql& start) {
 
 } // namespace
 
+std::string rows_of_keys(const Dialect& dialect, std::span<const Id> keys) {
+    std::vector<std::string> rows;
+    for (const Id& key : keys) rows.push_back(dialect.list_of({&key, 1}));
+    return joined(rows, " UNION ALL SELECT ");
+}
+
 std::optional<KeyPlans> key_plans(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {

@@ -61,7 +61,9 @@ struct LeasePlan {
     // after the commit, to keep the row locks short.
     struct SelectUpdateRead : SelectUpdate {
         Statement read_jobs;
-        std::optional<Statement> lock_heads; // locks the first job of each listed FIFO group
+        // Locks the first job of each listed FIFO group or, in KeyPlans::one_key, of each key in
+        // rows_of_keys().
+        std::optional<Statement> lock_heads;
     };
 
     // Renews a list of leases, and returns the id and token of those still held.

@@ -379,6 +379,19 @@ TEST_P(FairLeases, one_claim_takes_a_share_of_each_key) {
     EXPECT_EQ(started(), "5412 1+ 1. 0. 2+");
 }
 
+TEST_P(FairLeases, a_claim_of_many_keys_passes_a_locked_job) {
+    add_jobs("CAST(id % 10 AS char(1))", 20);
+    const auto other = database().connect();
+    if (!sqlite()) other->run("BEGIN; SELECT id FROM jobs WHERE id = 3 FOR UPDATE");
+    Claiming claims(database(), tenants());
+    std::vector<detail::claim::KeyShare> wanted;
+    for (const char key : std::string_view("98x7654321")) wanted.push_back({std::string(1, key)});
+    const auto claimed = claims.strategy().claim_keys({}, wanted);
+    for (const auto& job : claimed.rows) note(id_of(job) + " ");
+    EXPECT_EQ(started(), sqlite() ? "9 8 7 6 5 4 3 2 1 " : "9 8 7 6 5 4 13 2 1 ");
+    EXPECT_EQ(std::ranges::count(wanted, true, &detail::claim::KeyShare::exhausted), 1);
+}
+
 TEST_P(FairLeases, two_spellings_of_a_key_do_not_claim_a_job_twice) {
     add_jobs("'a'", 2);
     Claiming claims(database(), tenants());

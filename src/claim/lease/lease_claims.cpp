@@ -1,6 +1,7 @@
 // Claims jobs by lease and passes their outcomes to the Settler.
 #include "claim/lease/lease_claims.hpp"
 
+#include "base/value_conversions.hpp"
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
@@ -11,6 +12,7 @@
 #include "claim/shared_claim_cursor.hpp"
 #include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
+#include "sql/key_plans.hpp"
 
 #include <fmt/format.h>
 
@@ -119,6 +121,8 @@ private:
     void lease_shares(
         const Plan::SelectUpdate& method, ClaimTransaction& tx, std::span<KeyShare> shares,
         ShareOf& share_of) const;
+    [[nodiscard]] std::map<std::size_t, ClaimedRow> lock_first_jobs(
+        ClaimTransaction& tx, std::span<const KeyShare> shares) const;
     void lease_due(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, const Cursor& cursor,
         std::size_t n) const;
@@ -242,6 +246,36 @@ void LeaseClaims::lease_shares(
     }
 }
 
+// On MySQL, serves the shares of one job with a single statement. The result has the index of each
+// share that needs no statement of its own, with its job, or a row without an id if there is none.
+std::map<std::size_t, ClaimedRow> LeaseClaims::lock_first_jobs(
+    ClaimTransaction& tx, std::span<const KeyShare> shares) const {
+    const auto* method = std::get_if<Plan::SelectUpdateRead>(
+        &std::get<Plan>(queue_.key_plans.value().one_key).method);
+    std::map<std::string, std::size_t> indexes;
+    std::vector<Id> keys;
+    for (std::size_t i = 0; method != nullptr && i < shares.size(); ++i) {
+        const auto key = as_id(shares[i].key);
+        if (!key || shares[i].limit > 1 || std::holds_alternative<Bytes>(shares[i].key)) continue;
+        indexes[rowq::to_string(*key)] = i;
+        keys.push_back(*key);
+    }
+    std::map<std::size_t, ClaimedRow> served;
+    constexpr std::size_t worth_a_round_trip = 8;
+    if (keys.size() < worth_a_round_trip) return served;
+    tx.inputs.ids = sql::rows_of_keys(queue_.dialect, keys);
+    tx.inputs.limit = std::ssize(keys);
+    const auto& statement = method->lock_heads.value();
+    Rows rows;
+    query::append_claimed(rows, statement, tx.run(query::bind(statement, tx.inputs)));
+    for (auto& row : rows) {
+        const auto index = indexes.find(row.key);
+        const bool is_locked = row.seen > 0 && !row.has_id; // the key's next job may be free
+        if (index != indexes.end() && !is_locked) served.emplace(index->second, std::move(row));
+    }
+    return served;
+}
+
 // Reads the candidates of all keys, on a server in one round trip, and leases them with one update.
 // A collation may treat two of the keys as equal, so that both return the same rows.
 void LeaseClaims::lease_shares(
@@ -250,33 +284,38 @@ void LeaseClaims::lease_shares(
     const auto scan_for = [&](std::size_t i) -> const sql::CandidateScan& {
         return queue_.claim_plan<Plan>(shares[i].key).candidates.value();
     };
-    Rows found;
-    const auto collect = [&](std::size_t i, db::Result& page) {
-        for (std::size_t n = 0; n < page.rows(); ++n) {
-            auto row = read_claimed(scan_for(i).from_head, page, n);
-            if (share_of.emplace(row.content.id, i).second) found.push_back(std::move(row));
-        }
-        return page.rows();
-    };
+    std::vector<Rows> candidates(shares.size());
+    auto firsts = lock_first_jobs(tx, shares);
     std::vector<db::Call> calls;
+    std::vector<std::size_t> called;
     Scope scope = tx.scope;
     scope.excluded_jobs = tx.inputs.excluded;
     for (std::size_t i = 0; i < shares.size(); ++i) {
         scope.key = tx.inputs.key = shares[i].key;
         tx.inputs.limit = static_cast<std::int64_t>(shares[i].limit);
-        if (queue_.database.pool() != nullptr) {
+        if (const auto first = firsts.find(i); first != firsts.end()) {
+            if (first->second.has_id) candidates[i].push_back(std::move(first->second));
+        } else if (queue_.database.pool() != nullptr) {
             calls.push_back(query::bind(scan_for(i).from_head, tx.inputs));
-            continue;
-        }
-        for (Candidates due(queue_, scan_for(i), tx.run, {}, scope); tx.inputs.limit > 0;) {
-            auto page = due.next(tx.inputs.limit);
-            if (collect(i, page) == 0) break;
-            tx.inputs.limit -= static_cast<std::int64_t>(page.rows());
+            called.push_back(i);
+        } else {
+            for (Candidates due(queue_, scan_for(i), tx.run, {}, scope);
+                 candidates[i].size() < shares[i].limit;) {
+                auto page = due.next(tx.inputs.limit - std::ssize(candidates[i]));
+                if (page.rows() == 0) break;
+                query::append_claimed(candidates[i], scan_for(i).from_head, std::move(page));
+            }
         }
     }
-    if (!calls.empty()) {
-        auto pages = tx.transaction.run(calls);
-        for (std::size_t i = 0; i < pages.size(); ++i) collect(i, pages[i]);
+    auto pages = calls.empty() ? db::Results() : tx.transaction.run(calls);
+    for (std::size_t n = 0; n < pages.size(); ++n)
+        query::append_claimed(
+            candidates[called[n]], scan_for(called[n]).from_head, std::move(pages[n]));
+    Rows found;
+    for (std::size_t i = 0; i < shares.size(); ++i) {
+        for (auto& row : candidates[i]) {
+            if (share_of.emplace(row.content.id, i).second) found.push_back(std::move(row));
+        }
     }
     if (!found.empty()) write_leases(method, tx, std::move(found));
     static_cast<void>(tx.transaction.finish({}));

@@ -192,9 +192,32 @@ Sql scanned_group_has_no(const TableSql& t, Leases leases) {
     return "COALESCE(" + latest + " <= " + t.lease_time(Parameter::lease_cutoff) + ", true)";
 }
 
+// Locks the first due job of each listed partition key, for a tenth of the cost of a statement per
+// key. The empty branch of the union gives the keys the type and collation of their column. Each key
+// gets a result row: without an id if it has no due job, or if that job is locked.
+Statement lock_first_of_keys(const TableSql& one_key) {
+    const Table table = one_key.table.with_key_scope(KeyScope::each_key);
+    const TableSql t{one_key.dialect, table, one_key.catalog};
+    const std::string key = t.column(Role::partition_key);
+    const Sql due = conjunction({in_queue(t), is_claimable(t), is_unguarded(t)});
+    auto columns = locked_columns(t);
+    columns.push_back({"rowq_key", Output::key});
+    columns.push_back({"rowq_first IS NOT NULL", Output::seen});
+    return t.select(
+        columns, "(SELECT rowq_key, (SELECT " + t.id + " FROM " + t.hinted(t.claim_index().index) +
+                     where({key + " = rowq_key", due}) + " ORDER BY " + key + ", " +
+                     t.claim_order() + " LIMIT 1) AS rowq_first FROM (SELECT " + key +
+                     " AS rowq_key FROM " + t.name + " WHERE false UNION ALL SELECT " +
+                     Parameter::ids + t.list_suffix(Role::partition_key) +
+                     "...) AS rowq_keys LIMIT " + Parameter::limit + ") AS rowq_firsts LEFT JOIN " +
+                     rows_by_id(t) + " ON " +
+                     conjunction({t.id + " = rowq_first", key + " = rowq_key", due}) + skip_locked);
+}
+
 // Locks the first unfinished job of each listed FIFO group. Bind Parameter::queue to the same page
 // cursor as in the scan that found the groups.
 std::optional<Statement> lock_heads(const TableSql& t) {
+    if (t.table.key_scope() == KeyScope::one_key) return lock_first_of_keys(t);
     if (!t.table.all_groups()) return std::nullopt;
     const Sql claimable = where(
         {in_queue(t, scanned_group), is_claimable(t),

@@ -91,13 +91,20 @@ bool is_safe_to_show(std::string_view key) {
     return std::ranges::find(names, key) != names.end();
 }
 
+bool is_option_name(std::string_view key) {
+    return std::ranges::all_of(key, [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               c == '_' || c == '-';
+    });
+}
+
 std::string redacted_query(std::string_view query) {
     std::string result;
     for (const auto& [key, value, has_value] : split_options(query)) {
         result += result.empty() ? '?' : '&';
-        // Hide a key without a value: it may be the rest of a password that contains a question
-        // mark.
-        if (has_value) result.append(key).append("=");
+        // A key without a value may be the rest of a password that contains a question mark. One
+        // that is not a name may be "user:password@host" behind a misplaced question mark.
+        if (has_value && is_option_name(percent_decoded(key))) result.append(key).append("=");
         result += has_value && is_safe_to_show(key) ? value : hidden;
     }
     return result;

@@ -104,6 +104,14 @@ TEST(Url, encoded_and_decoded_passwords_are_scrubbed_from_text) {
     EXPECT_TRUE(passwords_in("postgresql://u@h/d?a=b").empty());
 }
 
+TEST(OpenDatabase, does_not_echo_a_password_behind_a_misplaced_question_mark) {
+    for (const std::string scheme : {"mysql", "postgresql"}) {
+        const auto error = error_of_opening(scheme + "://?u:hunter2@h:1/d?socket=/s");
+        ASSERT_TRUE(error) << scheme;
+        EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
+    }
+}
+
 TEST(OpenDatabase, rejects_invalid_urls_without_echoing_them) {
     for (const std::string url :
          {"", "hunter2", "host=h password=hunter2", "postgres:/u:hunter2@h/d",

@@ -76,6 +76,18 @@ foreach(folder unit golden contract faults cli)
     file(GLOB ${folder}_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*.cpp)
 endforeach()
 
+# While editing: one program from the test files that match a regular expression, each compiled alone.
+set(ROWQ_TEST_FILES "" CACHE STRING "Build only the test files that match, as rowq_selected")
+if(ROWQ_TEST_FILES)
+    set(selected ${unit_tests} ${golden_tests} ${contract_tests} ${faults_tests})
+    list(FILTER selected INCLUDE REGEX "${ROWQ_TEST_FILES}")
+    add_executable(rowq_selected EXCLUDE_FROM_ALL ${selected})
+    rowq_target(rowq_selected)
+    target_link_libraries(rowq_selected PRIVATE rowq_test_support GTest::gtest_main)
+    set_target_properties(rowq_selected PROPERTIES
+        UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+endif()
+
 # The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
 set(core_tests admission advisory batches deferred failover file_locks handler_options lease_takeover leases
     limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver schedules

@@ -400,8 +400,6 @@ void read_subscription(Config& config, Entry& entry) {
             "fifo_order needs fifo_all or ordered_by_key here: or set it in the [[table]]");
     if (options.fifo_all && options.queue)
         entry.reject("fifo_all reads every queue: leave queue out");
-    if (!options.max_attempts && !options.dead_letter.empty())
-        entry.reject("dead_letter needs max_attempts");
     config.subscriptions.push_back(
         {table.value_or(GlobalOptions().table), route, std::move(options)});
 }

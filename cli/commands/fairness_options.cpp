@@ -34,10 +34,11 @@ void add_fairness_options(CLI::App& work, CLI::Option& handler, WorkOptions& opt
             "--unordered-keys", options.unordered_keys,
             "Let jobs with the same partition key run side by side")
         ->needs(&handler);
-    auto* fair = work.add_flag(
-                         "--fair", options.fair,
-                         "Take jobs from the partition keys in turn. Implies --unordered-keys")
-                     ->needs(&handler);
+    auto* fair =
+        work.add_flag(
+                "--fair", options.fair,
+                "Take jobs from the partition keys in turn. Implies --unordered-keys, except with --ordered-by-key")
+            ->needs(&handler);
     work.add_option_function<std::vector<std::string>>(
             "--key-weight",
             [&options](const std::vector<std::string>& all) {

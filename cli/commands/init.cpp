@@ -78,9 +78,8 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
     init->add_flag(
         "--keep-done", command->keep_done, "Keep finished jobs until rowq purge deletes them");
     init->add_flag(
-            "--partition-key", command->partition_key,
-            "Add an indexed partition_key column, which names each job's tenant")
-        ->excludes("--fifo", "--fifo-order");
+        "--partition-key", command->partition_key,
+        "Add an indexed partition_key column, which names each job's tenant");
     init->add_flag(
             "--distributed", command->distributed,
             "Citus: spread each queue over the data nodes by a bucket column")

@@ -31,8 +31,6 @@ std::vector<WorkSubscription> from_command_line(
     if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
     if (command.lock_key && command.lock_key->empty()) throw UsageError("--key: the key is empty");
-    if (!options.max_attempts && !options.dead_letter.empty())
-        throw UsageError("--dead-letter needs --max-attempts");
     if (options.fifo_all && !command.queues.names.empty())
         throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.lock_key.value_or(""));
@@ -123,7 +121,7 @@ Subscription subscribe_to_post(
     if (!table.has_dead_state() && work.options.dead_letter.empty())
         throw UsageError(fmt::format(
             "{} has no failed_at column or dead status to keep the jobs that the server rejects: "
-            "describe one, or set --dead-letter and --max-attempts",
+            "describe one, or set --dead-letter",
             table.name()));
     const auto handler = std::make_shared<post::PostHandler>(post::PostHandler::Config{
         .options = work.options.post,

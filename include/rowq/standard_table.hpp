@@ -23,8 +23,8 @@ struct StandardTableOptions {
     /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
     /// table is registered; see docs/keys.md.
     std::string lock_key = {};
-    /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy or
-    /// `partition_key`. Default: no order.
+    /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy.
+    /// Default: no order.
     std::optional<FifoOrder> fifo_order = {};
     /// Adds an indexed `partition_key` column. It may be NULL, so it suits Subscription::fair() and
     /// per-key limits, but not Subscription::ordered_by_key().

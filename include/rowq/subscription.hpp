@@ -25,6 +25,7 @@ class Inbox;
 } // namespace consume
 
 inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
+inline constexpr std::size_t default_batch_size = 100;
 inline constexpr int max_key_weight = 1'000;
 
 struct SubscriptionOptions {
@@ -92,9 +93,10 @@ public:
     /// Limits how many jobs are claimed but not yet settled or released.
     ///
     /// Deliveries that handlers own and keep count too. With row or advisory locks on a database
-    /// server, each job holds a connection. Not for batch handlers: Broker::start() rejects it.
+    /// server, each job holds a connection. A count below workers() leaves the other workers
+    /// unused. With a batch handler, each worker's batches get an equal share of the count.
     ///
-    /// @param count At least workers(). Default: workers(), plus prefetched jobs if handlers are
+    /// @param count At least 1. Default: workers(), plus prefetched jobs if handlers are
     ///   fast (up to 1,000 with leases, up to 100 with the other strategies on SQLite).
     Subscription& max_in_flight(std::size_t count) {
         options_->max_in_flight = count;
@@ -138,7 +140,8 @@ public:
     /// Sets how long a claim stays valid without renewal (the visibility timeout).
     ///
     /// rowq renews the lease every `length / 2` while the handler runs. After a crash the job is
-    /// redelivered when the lease expires. Other claim strategies reject this option at startup.
+    /// redelivered when the lease expires. Row and advisory locks never expire, so with them this
+    /// only sets how long a frozen process keeps its slots of a concurrency limit.
     ///
     /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {
@@ -177,7 +180,7 @@ public:
         return *this;
     }
 
-    /// Moves dead jobs elsewhere instead of marking them in place. Requires max_attempts().
+    /// Moves dead jobs elsewhere instead of marking them in place.
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription& dead_letter(std::string_view destination) {
         options_->dead_letter = destination;
@@ -274,7 +277,7 @@ public:
     /// Lets jobs with the same partition key run side by side, in no particular order. Use it if the
     /// key only names a tenant.
     ///
-    /// Requires a `partition_key` column. Not with ordered_by_key(). Default: off; this broker runs
+    /// Not with ordered_by_key() or Table::fifo(). Default: off; this broker runs
     /// the jobs of a key one at a time.
     Subscription& unordered_keys(bool on = true) {
         options_->unordered_keys = on;
@@ -282,14 +285,15 @@ public:
     }
 
     /// Claims from the partition keys (tenants) that have due jobs in turn, so that the backlog of
-    /// one does not delay the others. Implies unordered_keys(). Default: off.
+    /// one does not delay the others. Implies unordered_keys(), unless ordered_by_key() is set.
+    /// Default: off.
     ///
     /// Priorities and due times order the jobs within each key. Jobs whose key is NULL count as one
     /// key. A batch holds the jobs of one key. Requires a `partition_key` column, and warns at
-    /// startup if it has no index. Not with ordered_by_key(), batch_wait() or CustomSql::claim.
+    /// startup if it has no index. Not with Table::fifo(), batch_wait() or CustomSql::claim.
     ///
     /// @param weights How many jobs or batches a key may start per turn, by the key's text: 1 to
-    ///   1,000. Other keys have the weight 1.
+    ///   1,000. Other keys have the weight 1. Not with ordered_by_key().
     Subscription& fair(std::map<std::string, int> weights = {}) {
         options_->fair = true;
         options_->weights = std::move(weights);

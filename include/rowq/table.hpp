@@ -71,9 +71,6 @@ constexpr void set_table(Description& d, std::string_view name) {
     d.table.assign(name);
 }
 
-inline constexpr const char* fifo_with_partition_key =
-    "a partition key and fifo exclude each other: a FIFO group already runs one job at a time";
-
 // Rejects a second role for a column, unless it makes a header of a value that describes the job.
 constexpr void check_second_role(std::string_view table, std::string_view name, Role a, Role b) {
     if ((a == Role::header_column) == (b == Role::header_column))
@@ -100,7 +97,6 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
         if (role != Role::data && role != Role::header_column && d.columns[i].role == role)
             reject_column(table, name, "the role is given twice: another column has it");
     }
-    if (role == Role::partition_key && d.fifo) reject_column(table, name, fifo_with_partition_key);
     if (role == Role::locked_until && d.lock_key.size > 0)
         reject_column(table, name, "choose one claim strategy: locked_until or lock_key");
     if (d.count == Description::max_columns)
@@ -116,27 +112,13 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
 inline constexpr const char* fifo_with_key =
     "a lock key and fifo exclude each other: put the queue column into the key";
 
-// Except at READ COMMITTED, a claim could see stale or uncommitted state of the FIFO group.
-inline constexpr const char* fifo_isolation =
-    "FIFO claims must see exactly the latest committed rows: fifo requires isolation level "
-    "read_committed, as does ordered_by_key()";
-
-constexpr bool isolation_allows_fifo(const Description& d) {
-    return !d.isolation || *d.isolation == Isolation::read_committed;
-}
-
 constexpr void set_fifo(Description& d, FifoOrder order = FifoOrder::relaxed) {
     const std::string_view table = d.table.view();
     bool has_queues = false;
-    for (std::size_t i = 0; i < d.count; ++i) {
-        has_queues |= d.columns[i].role == Role::queue;
-        if (d.columns[i].role == Role::partition_key)
-            reject_table(table, "", "fifo", fifo_with_partition_key);
-    }
+    for (std::size_t i = 0; i < d.count; ++i) has_queues |= d.columns[i].role == Role::queue;
     if (!has_queues)
         reject_table(table, "", "fifo", "fifo requires a queue column: declare it first");
     if (d.lock_key.size > 0) reject_table(table, "", "fifo", fifo_with_key);
-    if (!isolation_allows_fifo(d)) reject_table(table, "", "fifo", fifo_isolation);
     d.fifo = true;
     d.fifo_order = order;
 }
@@ -145,8 +127,6 @@ constexpr void set_isolation(Description& d, Isolation level) {
     if (d.isolation)
         reject_table(d.table.view(), "", "isolation", "the isolation level is given twice");
     d.isolation = level;
-    if (d.fifo && !isolation_allows_fifo(d))
-        reject_table(d.table.view(), "", "isolation", fifo_isolation);
 }
 
 constexpr void set_lock_key(Description& d, std::string_view text) {
@@ -271,7 +251,7 @@ public:
     /// brokers that use fifo().
     ///
     /// While a job of a group is in flight, it blocks the rest. Call after queue().
-    /// Cannot be combined with lock_key() or partition_key().
+    /// Cannot be combined with lock_key().
     ///
     /// @param order Whether later jobs may overtake one that is delayed, backing off or dead. All
     ///   subscriptions to the table must use the same order.
@@ -284,9 +264,9 @@ public:
     /// Sets the isolation level of settlements and of the transaction that holds a row lock. Lease
     /// and advisory claims always use READ COMMITTED. Call at most once.
     ///
-    /// @param level fifo() requires read_committed. PostgreSQL lacks read_uncommitted, and SQLite
-    ///   has only serializable. Default: read_committed, except that handlers with a Tx& under row
-    ///   locks on PostgreSQL use `default_transaction_isolation`.
+    /// @param level PostgreSQL lacks read_uncommitted, and SQLite has only serializable. On a
+    ///   server, fifo() with row locks requires read_committed. Default: read_committed, except that
+    ///   handlers with a Tx& under row locks on PostgreSQL use `default_transaction_isolation`.
     [[nodiscard]] constexpr Table isolation(Isolation level) const {
         Table next = *this;
         detail::set_isolation(next.description_, level);
@@ -433,7 +413,7 @@ public:
     /// Subscription::unordered_keys() and Subscription::fair() turn that order off.
     ///
     /// Keys of any type are compared as text. A job with a NULL key waits for no other job. In row
-    /// mode, also pass the member. Cannot be combined with fifo().
+    /// mode, also pass the member. With fifo(), the key serves only limits and handlers.
     [[nodiscard]] constexpr Table partition_key(std::string_view column) const {
         static_assert(
             !row_mode,

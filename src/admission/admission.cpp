@@ -514,8 +514,7 @@ Admission::Result Admission::screen(Draft& draft, ClaimResult claimed) {
     Result result{std::move(claimed)};
     if (!draft.limits && draft.excluded.empty()) return result;
     // Under a limit, a job must not occupy a slot while it waits for an earlier job of its key.
-    const bool one_per_key =
-        draft.limits && queue_.table.serializes_keys() && !queue_.table.fifo() && queue_.batch == 1;
+    const bool one_per_key = draft.limits && queue_.table.serializes_keys() && queue_.batch == 1;
     if (one_per_key) {
         for (const Id& key : draft.asked.exclusions.keys)
             draft.excluded.insert(std::get<std::string>(key));

@@ -32,6 +32,19 @@ constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
 // Connections for settlements, lease renewals and publishing, in addition to those for claims.
 constexpr std::size_t spare_connections = 2;
 
+// Makes the options agree with max_in_flight. Batch handlers prefetch nothing, so for them it is
+// enough to divide it among the workers.
+void apply_max_in_flight(const consume::SubscriptionConfig& config) {
+    auto& options = *config.options;
+    if (options.inbox && !options.max_in_flight)
+        options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
+    const std::size_t limit = options.max_in_flight.value_or(0);
+    if (limit == 0 || options.workers == 0) return;
+    options.workers = std::min(options.workers, limit);
+    if (!config.handler.call_batch) return;
+    options.batch = std::min(options.batch.value_or(default_batch_size), limit / options.workers);
+}
+
 // The pool size at which no worker has to wait for a connection. With file locks, as on SQLite, no
 // claim holds a connection.
 std::size_t needed_connections(
@@ -208,11 +221,7 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::running ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
-    for (const auto& config : subscriptions_) {
-        auto& options = *config.options;
-        if (options.inbox && !options.max_in_flight)
-            options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
-    }
+    for (const auto& config : subscriptions_) apply_max_in_flight(config);
     connections_ = 0;
     add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;

@@ -85,26 +85,6 @@ void Retention::Pruner::check() const {
         age_.count() >= 0 && age_ <= std::chrono::hours(24 * 36'525),
         "the age must be between 0 and 100 years");
     require(
-        config.options->custom.where.empty(),
-        "the subscription's custom where selects only unfinished jobs, so it cannot tell whose "
-        "finished jobs to delete: move the condition to the table's where, or leave the option out");
-    if (state_ == JobState::done) {
-        require(
-            config.table.keeps_done_jobs(),
-            "the table deletes finished jobs at once, because it has no processed_at or status: "
-            "describe such a column, or leave the option out");
-    } else {
-        require(
-            config.options->dead_letter.empty(),
-            "dead letters are jobs of another queue or table, which may have its own workers: "
-            "delete them with \"rowq purge\", or leave dead_letter out");
-        require(config.table.has_dead_state(), "the table has no failed_at column or dead status");
-        require(
-            !queue_.table.dead_head_blocks(),
-            "deleting a dead job would let its strict FIFO group continue without it: leave the "
-            "option out, or use the order strict-skip-dead");
-    }
-    require(
         sql::records_end_time(view(), state_),
         state_ == JobState::done
             ? "no column tells a job's age: describe processed_at, locked_at or created_at"

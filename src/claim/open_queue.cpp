@@ -23,9 +23,8 @@ namespace {
 // Returns the batch size. It is 1 for FIFO groups, whose jobs run one at a time, and at isolation
 // levels where the claim's transaction may read only its own row.
 std::size_t batch_size_of(const Request& request, const Table& table) {
-    constexpr std::size_t by_default = 100;
     const bool several = request.batches && !table.fifo() && !table.locks_separately();
-    return several ? request.options.batch.value_or(by_default) : 1;
+    return several ? request.options.batch.value_or(default_batch_size) : 1;
 }
 
 // If no isolation level is declared, a handler that writes in its row-lock transaction gets the
@@ -110,7 +109,8 @@ Planned plan_queue(
         table.set_json_columns(query::find_json_columns(database, table, catalog));
     if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);
     if (request.options.unordered_keys) table.use_unordered_keys();
-    if (request.options.fair) table.make_fair();
+    // Ordered keys take turns anyway.
+    if (request.options.fair && !table.fifo()) table.make_fair();
     table.set_max_attempts(request.options.max_attempts.value_or(0));
     if (can_guard_leases(database, table)) table.guard_leases();
     apply_default_isolation(database, dialect, request, table);

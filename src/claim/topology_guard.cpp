@@ -10,7 +10,7 @@ TopologyGuard::TopologyGuard(
       pool_(database.pool()),
       table_(request.table),
       dead_letter_table_(preflight::dead_letter_table(request)),
-      features_(preflight::features_of(request)),
+      features_(preflight::features_of(request, database.kind())),
       accepted_cluster_(checked.cluster.kind),
       accepted_losses_(lost_connections()) {}
 

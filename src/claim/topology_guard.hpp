@@ -1,7 +1,7 @@
 // Stops a subscription's claims if a reconnect leads to a topology on which they are not safe.
 #pragma once
 
-#include "preflight/topology_rules.hpp"
+#include "preflight/topology.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -5,6 +5,7 @@
 #include <rowq/receiver.hpp>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace rowq::detail {
@@ -18,8 +19,7 @@ public:
         std::unique_lock lock(inbox.mutex_);
         inbox.changed_.wait_until(
             lock, deadline, [&] { return inbox.consumer_ != nullptr || inbox.closed_; });
-        consumer = inbox.consumer_;
-        was_closed = inbox.closed_;
+        std::tie(consumer, was_closed) = std::pair(inbox.consumer_, inbox.closed_);
         ++inbox.visits_;
     }
     ~Visit() {

@@ -28,6 +28,7 @@ struct SubscriptionConfig {
         return table.fifo() && !table.all_groups();
     }
     [[nodiscard]] std::size_t max_running() const noexcept {
+        if (handler.call_batch) return options->workers;
         return options->max_in_flight.value_or(options->workers);
     }
 };

@@ -2,7 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
-#include "preflight/topology_rules.hpp"
+#include "preflight/topology.hpp"
 #include "query/bind.hpp"
 #include "sql/cancel.hpp"
 

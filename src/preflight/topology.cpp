@@ -3,13 +3,111 @@
 #include "base/value_conversions.hpp"
 #include "query/bind.hpp"
 #include "sql/column_types.hpp"
+#include "sql/postgres/citus.hpp"
 #include "sql/topology.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 namespace rowq::detail::preflight {
+
+namespace {
+
+std::optional<CitusTable> read_citus_table(db::Database& database, const Table& table) {
+    if (database.kind() != db::Kind::postgres ||
+        query::fetch(database, sql::select_citus_extension(), {}).rows() == 0)
+        return std::nullopt;
+    const auto found = query::fetch(database, sql::select_citus_distribution(table), {});
+    if (found.rows() == 0) return std::nullopt;
+    const auto column = as_text(found.at(0, 0)).value_or("");
+    return CitusTable{
+        .column = column,
+        .by_bucket = table.bucketed() && column == table.column(Role::bucket),
+        .single_copy = as_bool(found.at(0, 1)) == true,
+        .on_coordinator = as_bool(found.at(0, 2)) == true};
+}
+
+Findings check_citus_table(const CitusTable& table) {
+    const auto refusal = [](std::string message, std::string hint) {
+        return Findings{{ErrorCode::invalid_config, std::move(message), std::move(hint)}};
+    };
+    const std::string supported =
+        "use a table from \"rowq init --distributed\" with leases and the role bucket in its "
+        "description, or keep the table out of Citus with undistribute_table()";
+    if (table.column.empty())
+        return refusal(
+            "Citus reference, single-shard and managed local tables are not supported", supported);
+    if (!table.by_bucket)
+        return refusal(
+            fmt::format(
+                "Citus distributes the table by \"{}\", which is not described as its bucket "
+                "column, so claims and settlements cannot name their shard",
+                table.column),
+            supported);
+    if (!table.single_copy)
+        return refusal(
+            "Citus replicates the table's shards, so claims cannot lock rows",
+            "distribute it with citus.shard_replication_factor = 1, and give each node a standby");
+    if (!table.on_coordinator)
+        return refusal(
+            "this server is a Citus data node, which sees neither the control tables nor the "
+            "notifications of other nodes",
+            "connect workers to the coordinator");
+    return {};
+}
+
+std::string_view single_writer_advice(db::WriteRouting routing) {
+    if (routing == db::WriteRouting::one_of_several_hosts)
+        return "connect through a proxy that sends all writes to one node (single_writer=true has "
+               "no effect with several hosts, because processes can choose different ones)";
+    return "send all writes to one node and add single_writer=true to the connection URL";
+}
+
+Findings check_cluster_features(const db::Cluster& cluster, Features features) {
+    if (cluster.kind == db::ClusterKind::tidb)
+        return {
+            {ErrorCode::invalid_config,
+             "TiDB is not supported, because it can accept SKIP LOCKED without locking the rows",
+             "keep the job table on PostgreSQL, MySQL, MariaDB or SQLite"}};
+    if (!cluster.several_writers()) return {};
+    features.push_back(feature::several_writers);
+    auto findings = check_rules(features);
+    for (auto& finding : findings) {
+        finding.message.insert(
+            0, fmt::format("the server is part of {}, and ", cluster_name(cluster.kind)));
+        finding.hint.append(", or ").append(single_writer_advice(cluster.routing));
+    }
+    return findings;
+}
+
+} // namespace
+
+std::string_view cluster_name(db::ClusterKind kind) noexcept {
+    switch (kind) {
+    case db::ClusterKind::none: break;
+    case db::ClusterKind::group_single_primary: return "single-primary Group Replication";
+    case db::ClusterKind::galera: return "a Galera cluster";
+    case db::ClusterKind::group_multi_primary: return "multi-primary Group Replication";
+    case db::ClusterKind::tidb: return "TiDB";
+    }
+    return "a single server";
+}
+
+Findings check_topology(const Topology& topology, const Features& features) {
+    Findings findings = check_cluster_features(topology.cluster, features);
+    if (topology.citus) findings = check_citus_table(*topology.citus);
+    if (!topology.foreign_tables.empty())
+        findings.push_back(
+            {ErrorCode::invalid_config,
+             fmt::format(
+                 "foreign tables and partitions are not supported ({}), because the remote server "
+                 "does not skip locked rows and commits separately",
+                 fmt::join(topology.foreign_tables, ", ")),
+             "use a local table or partition, or connect to the server that stores the rows"});
+    return findings;
+}
 
 Topology read_topology(
     db::Database& database, const Table& table, std::string_view dead_letter_table) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "preflight/citus_table.hpp"
+#include "preflight/rules.hpp"
 #include "sql/table_sql.hpp"
 #include "table/description.hpp"
 
@@ -12,6 +12,13 @@
 #include <vector>
 
 namespace rowq::detail::preflight {
+
+struct CitusTable {
+    std::string column = {};     // the distribution column; empty if there is none
+    bool by_bucket = false;      // that column is the described bucket column
+    bool single_copy = false;    // each hash shard is on one node
+    bool on_coordinator = false; // the connection leads to the coordinator
+};
 
 struct Topology {
     db::Cluster cluster = {};
@@ -23,6 +30,13 @@ struct Topology {
 // `dead_letter_table` may be empty. Throws database errors.
 [[nodiscard]] Topology read_topology(
     db::Database& database, const Table& table, std::string_view dead_letter_table);
+
+// For messages: "a Galera cluster".
+[[nodiscard]] std::string_view cluster_name(db::ClusterKind kind) noexcept;
+
+// Returns an `invalid_config` error for each reason not to use these features there. Its hint says
+// what does work.
+[[nodiscard]] Findings check_topology(const Topology& topology, const Features& features);
 
 // Says why jobs that move from `queue` to the queue `destination` might not leave it: the queue
 // column treats the names as equal, or is too short for the second. Empty if they do leave it.

@@ -2,7 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "control/registry.hpp"
-#include "preflight/topology_rules.hpp"
+#include "preflight/topology.hpp"
 #include "query/bind.hpp"
 
 #include <fmt/format.h>
@@ -65,9 +65,9 @@ void check_shows_twins(const sql::TableSql& t, const std::optional<Registration>
 // Replacing or following a twin relies on seeing whether a worker holds it.
 void check_cluster_allows_push(db::Cluster cluster, const Table& table, OnConflict policy) {
     if (cluster.kind == db::ClusterKind::none) return;
-    preflight::Features features{preflight::Feature::unique_keys};
+    preflight::Features features;
     if (policy != OnConflict::keep) features.push_back(preflight::feature_of(table.strategy()));
-    if (policy == OnConflict::follow) features.push_back(preflight::Feature::unique_follow);
+    if (policy == OnConflict::follow) features.push_back(preflight::feature::unique_follow);
     preflight::throw_errors(preflight::check_topology({.cluster = cluster}, features));
 }
 

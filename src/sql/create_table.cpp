@@ -46,7 +46,7 @@ std::vector<std::string> with_init_indexes(
 InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     if (catalog.columns.empty()) return options;
     options.keep_done = catalog.find("processed_at") != nullptr;
-    options.partition_key = catalog.find("partition_key") != nullptr && !options.fifo_order;
+    options.partition_key = catalog.find("partition_key") != nullptr;
     options.bucket = is_bucket_column(catalog.find("bucket"));
     options.distributed = options.distributed && options.bucket;
     options.omitted_roles.clear();
@@ -86,7 +86,7 @@ Description init_description(const InitOptions& options) {
 Table indexed_init_table(const Dialect& dialect, const InitOptions& options) {
     Table table(init_description(options));
     if (table.fifo() && !dialect.index_features().partial) table.read_all_groups();
-    if (table.keyed()) table.make_fair();
+    if (table.keyed() && !table.fifo()) table.make_fair();
     return table;
 }
 

@@ -162,7 +162,9 @@ public:
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
     // Whether the subscription runs the jobs of a partition key one at a time.
-    [[nodiscard]] bool serializes_keys() const noexcept { return keyed() && !unordered_keys_; }
+    [[nodiscard]] bool serializes_keys() const noexcept {
+        return keyed() && !unordered_keys_ && !fifo_;
+    }
     // Whether claims can leave out a list of keys, for that reason or because a limit holds them back.
     [[nodiscard]] bool excludes_keys() const noexcept {
         return keyed() && (!unordered_keys_ || has_custom_claim_);

@@ -76,7 +76,8 @@ TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
     add_keys("aaaa", "fast");
     admin().set_limit({.queue = "slow", .rate = Rate{1, 1h, 2}});
     auto worker = broker();
-    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).workers(3).poll_interval(often);
+    // One worker, because a concurrent claim may have begun before the last token was taken.
+    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
     run_another_job("fast", "a");
@@ -138,6 +139,34 @@ TEST_P(AdmittedInOrder, a_limit_that_cannot_be_enforced_stops_only_its_own_group
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
+TEST_P(AdmittedInOrder, a_fifo_queue_waits_for_the_rate_of_its_first_key) {
+    add_keys("abac");
+    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h}});
+    auto worker = broker();
+    worker.subscribe(keyed().fifo(), "q", record()).workers(2).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
+    admin().remove_limit("q", true);
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(started(), "1 2 3 4");
+}
+
+TEST_P(AdmittedInOrder, fair_keys_keep_their_order) {
+    add_keys("aaaabb");
+    auto worker = broker();
+    worker.subscribe(keyed(), "q", record())
+        .fair()
+        .ordered_by_key()
+        .max_in_flight(1)
+        .sync_settle()
+        .drain();
+    worker.run();
+    const auto ids = started();
+    EXPECT_LT(ids.find('6'), ids.find('4')) << ids;
+    for (const char id : {'1', '2', '3', '5'})
+        EXPECT_LT(ids.find(id), ids.find(static_cast<char>(id + 1))) << ids;
+}
+
 TEST_P(AdmittedInOrder, the_jobs_of_a_paused_group_are_not_claimed) {
     add_keys("aa", "paused");
     add_keys("aa", "busy");
@@ -184,6 +213,36 @@ TEST_P(Admitted, the_slots_of_a_queue_go_to_different_keys) {
     EXPECT_TRUE(eventually([&] { return waiting == 3; }));
     gate.open();
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(Admitted, max_in_flight_bounds_workers_and_their_batches) {
+    for (const std::size_t limit : {2U, 8U}) {
+        insert_range(session(), 1, 40);
+        Gate gate;
+        std::atomic<std::size_t> running = 0;
+        auto worker = broker();
+        const auto handler = [&](std::span<const std::string> batch) {
+            EXPECT_LE(running += batch.size(), limit);
+            gate.wait();
+            running -= batch.size();
+        };
+        worker.subscribe(jobs(), "q", handler).workers(4).max_in_flight(limit).poll_interval(often);
+        worker.start();
+        EXPECT_TRUE(eventually([&] { return running > limit / 2; }));
+        gate.open();
+        ASSERT_TRUE(eventually([&] { return count() == 0; }));
+    }
+}
+
+TEST_P(Admitted, a_dead_letter_needs_no_attempt_limit) {
+    add_keys("a");
+    auto worker = broker();
+    const auto handler = [](const std::string&, const Delivery& delivery) {
+        return delivery.attempt() < 3 ? retry() : dead_letter();
+    };
+    worker.subscribe(jobs(), "q", handler).dead_letter("dead").lease(10s).unordered_keys().drain();
+    worker.run();
+    EXPECT_EQ(count("queue = 'dead'"), 1);
 }
 
 class FeatureRoundTrips : public Admitted {

@@ -1,7 +1,7 @@
 // The order in which buckets are visited, and what is refused on Citus.
 #include "admission/bucket_rotation.hpp"
-#include "preflight/citus_table.hpp"
 #include "preflight/config_checks.hpp"
+#include "preflight/topology.hpp"
 
 #include <rowq/table.hpp>
 
@@ -55,7 +55,7 @@ std::string bucket_refusals(
         .lease = std::chrono::seconds(30)};
     std::string text;
     for (const auto& finding : check_options(request, kind))
-        text += finding.message.substr(0, finding.message.find(" cannot be used"));
+        text += finding.message.substr(0, finding.message.find(" cannot be combined"));
     return text;
 }
 
@@ -89,10 +89,11 @@ TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
 
 TEST(BucketChecks, citus_must_distribute_by_the_bucket) {
     const auto says = [](const detail::preflight::CitusTable& table, std::string_view words) {
-        const auto findings = check_citus_table(table);
+        const auto findings = detail::preflight::check_topology({.citus = table}, {});
         return findings.size() == 1 && findings[0].message.find(words) != std::string::npos;
     };
-    EXPECT_TRUE(detail::preflight::check_citus_table({"bucket", true, true, true}).empty());
+    EXPECT_TRUE(
+        detail::preflight::check_topology({.citus = {{"bucket", true, true, true}}}, {}).empty());
     EXPECT_TRUE(says({"", false, false, true}, "single-shard"));
     EXPECT_TRUE(says({"id", false, true, true}, "by \"id\""));
     EXPECT_TRUE(says({"bucket", true, false, true}, "replicates"));

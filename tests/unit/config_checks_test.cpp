@@ -37,12 +37,14 @@ TEST_F(ConfigChecks, valid_subscription_has_no_findings) {
 
 TEST_F(ConfigChecks, every_invalid_option_is_listed) {
     options.workers = 0;
-    options.dead_letter = "failed";
+    options.fair = true;
     const auto findings = check_options(request(jobs), postgres);
     ASSERT_EQ(findings.size(), 2U);
-    EXPECT_EQ(findings[0].text(), "a subscription needs at least one worker");
-    EXPECT_EQ(findings[1].code, ErrorCode::invalid_config);
-    EXPECT_EQ(findings[1].hint, "set one with max_attempts()");
+    EXPECT_EQ(findings[0].code, ErrorCode::invalid_config);
+    EXPECT_EQ(
+        findings[0].text(),
+        "fair needs a partition key column: describe a column as partition_key");
+    EXPECT_EQ(findings[1].text(), "a subscription needs at least one worker");
 }
 
 TEST_F(ConfigChecks, old_server_behind_a_pooler_has_two_findings) {

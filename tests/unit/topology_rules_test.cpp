@@ -1,10 +1,11 @@
 // The decision table of features and topologies, and how a server's variables name its cluster.
-#include "preflight/topology_rules.hpp"
+#include "preflight/topology.hpp"
 
 #include <rowq/table.hpp>
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 
 #if ROWQ_WITH_MYSQL
@@ -17,29 +18,33 @@ class TopologyRules : public ::testing::Test {
 protected:
     using ClusterKind = detail::db::ClusterKind;
     using Routing = detail::db::WriteRouting;
-    using Feature = detail::preflight::Feature;
-    using Features = detail::preflight::Features;
+    using Names = std::set<std::string>;
 
-    [[nodiscard]] static detail::preflight::Findings check(
-        detail::db::Cluster cluster, const Features& features) {
-        return detail::preflight::check_topology({.cluster = cluster}, features);
+    [[nodiscard]] detail::preflight::Findings check(
+        detail::db::Cluster cluster, const rowq::Table<void>& table) const {
+        const detail::preflight::Request request{
+            .table = detail::Table(detail::Access::description(table)),
+            .queue = queue,
+            .options = options,
+            .lease = std::chrono::seconds(30)};
+        return check_topology({.cluster = cluster}, features_of(request, detail::db::Kind::mysql));
     }
-    [[nodiscard]] Features allowed(detail::db::Cluster cluster) const {
-        Features features = all;
-        std::erase_if(features, [&](Feature one) { return !check(cluster, {one}).empty(); });
-        return features;
-    }
-    [[nodiscard]] Features used_by(const rowq::Table<void>& described) const {
-        return detail::preflight::features_of(
-            {.table = detail::Table(detail::Access::description(described)),
-             .queue = queue,
-             .options = options,
-             .lease = std::chrono::seconds(30)});
+    [[nodiscard]] Names allowed(detail::db::Cluster cluster) const {
+        Names names;
+        for (const auto& [name, table] :
+             {std::pair("lease", leased.isolation(Isolation::repeatable_read)),
+              {"row lock", plain},
+              {"advisory", plain.lock_key("{id}")},
+              {"fifo", leased.fifo()},
+              {"serializable", leased.isolation(Isolation::serializable)}}) {
+            if (check(cluster, table).empty()) names.insert(name);
+        }
+        return names;
     }
 
-    const Features all{Feature::lease,        Feature::row_lock,     Feature::advisory,
-                       Feature::ordering,     Feature::serializable, Feature::unique_keys,
-                       Feature::unique_follow};
+    const rowq::Table<void> plain = rowq::table("jobs").id("id").queue("queue").payload("payload");
+    const rowq::Table<void> leased = plain.locked_until("locked_until");
+    const Names all{"lease", "row lock", "advisory", "fifo", "serializable"};
     const std::string queue;
     detail::SubscriptionOptions options;
 };
@@ -53,7 +58,7 @@ TEST_F(TopologyRules, one_writable_node_allows_everything) {
 }
 
 TEST_F(TopologyRules, several_writers_allow_what_certification_protects) {
-    const Features certified{Feature::lease, Feature::unique_keys};
+    const Names certified{"lease"};
     for (const auto kind : {ClusterKind::galera, ClusterKind::group_multi_primary}) {
         EXPECT_EQ(allowed({kind, Routing::any_node}), certified);
         EXPECT_EQ(allowed({kind, Routing::one_of_several_hosts}), certified);
@@ -62,47 +67,37 @@ TEST_F(TopologyRules, several_writers_allow_what_certification_protects) {
 }
 
 TEST_F(TopologyRules, tidb_allows_nothing) {
-    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::any_node}), Features());
-    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::one_node}), Features());
-    EXPECT_EQ(check({ClusterKind::tidb}, all).size(), 1U);
+    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::any_node}), Names());
+    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::one_node}), Names());
+    EXPECT_EQ(check({ClusterKind::tidb}, plain.fifo()).size(), 1U);
 }
 
 TEST_F(TopologyRules, refusal_names_the_topology_and_what_works) {
-    const auto findings = check({ClusterKind::galera}, {Feature::row_lock, Feature::ordering});
+    const auto findings = check({ClusterKind::galera}, plain.fifo());
     ASSERT_EQ(findings.size(), 2U);
     EXPECT_EQ(findings[0].code, ErrorCode::invalid_config);
     EXPECT_EQ(
         findings[0].text(),
-        "the row-lock strategy is not safe on a Galera cluster, because one node does not see the "
-        "row locks of another: use the lease strategy, or send all writes to one node and add "
+        "the server is part of a Galera cluster, and the row-lock strategy cannot be combined with "
+        "a cluster with several writers, because each node has its own row locks"
+        ": use the lease strategy, or send all writes to one node and add "
         "single_writer=true to the connection URL");
 
     const auto several = check(
-        {ClusterKind::group_multi_primary, Routing::one_of_several_hosts}, {Feature::advisory});
+        {ClusterKind::group_multi_primary, Routing::one_of_several_hosts}, plain.lock_key("{id}"));
     EXPECT_NE(several.at(0).message.find("multi-primary Group Replication"), std::string::npos);
     EXPECT_NE(several.at(0).hint.find("no effect with several hosts"), std::string::npos);
 }
 
 TEST_F(TopologyRules, foreign_tables_are_refused_by_name) {
-    const auto findings =
-        detail::preflight::check_topology({.foreign_tables = {"a", "b"}}, {Feature::lease});
+    const auto findings = detail::preflight::check_topology({.foreign_tables = {"a", "b"}}, {});
     ASSERT_EQ(findings.size(), 1U);
     EXPECT_NE(findings[0].message.find("(a, b)"), std::string::npos);
 }
 
-TEST_F(TopologyRules, features_follow_from_the_description_and_the_options) {
-    const auto plain = rowq::table("jobs").id("id").queue("queue").payload("payload");
-    const auto leased = plain.locked_until("locked_until");
-    EXPECT_EQ(used_by(plain), Features{Feature::row_lock});
-    EXPECT_EQ(used_by(plain.lock_key("{id}")), Features{Feature::advisory});
-    EXPECT_EQ(used_by(leased.isolation(Isolation::repeatable_read)), Features{Feature::lease});
-    EXPECT_EQ(
-        used_by(leased.isolation(Isolation::serializable)),
-        (Features{Feature::lease, Feature::serializable}));
-    const Features ordered{Feature::lease, Feature::ordering};
-    EXPECT_EQ(used_by(leased.fifo()), ordered);
+TEST_F(TopologyRules, ordered_keys_count_as_ordered_delivery) {
     options.ordered_by_key = true;
-    EXPECT_EQ(used_by(leased), ordered);
+    EXPECT_EQ(check({ClusterKind::galera}, leased.partition_key("key")).size(), 1U);
 }
 
 #if ROWQ_WITH_MYSQL

@@ -2,7 +2,7 @@
 #include "admin/doctor/checks.hpp"
 #include "admin/doctor/sqlite_file.hpp"
 #include "base/value_conversions.hpp"
-#include "preflight/topology_rules.hpp"
+#include "preflight/topology.hpp"
 
 #include <rowq/clock.hpp>
 

@@ -1,4 +1,0 @@
-// expect: "account" ... a partition key and fifo exclude each other
-#include <rowq/table.hpp>
-
-constexpr auto jobs = rowq::table("jobs").id("id").queue("queue").fifo().partition_key("account");

@@ -1,0 +1,47 @@
+// Generates docs/combinations.md from the rule table.
+#include "preflight/rules.hpp"
+#include "support/golden_file.hpp"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <map>
+
+namespace rowq::test { namespace {
+
+TEST(Combinations, the_page_lists_every_rule) {
+    using detail::preflight::Rule;
+    std::string needs, exclusions;
+    std::map<std::string_view, std::string> sections{
+        {"a bucket column", ""}, {detail::preflight::feature::several_writers.name, ""}};
+    for (const auto& [feature, kind, other, reason, hint, only_on] : detail::preflight::rules()) {
+        if (kind == Rule::Kind::needs)
+            needs += fmt::format("| {} | {} |\n", feature.name, other.name);
+        else if (sections.contains(other.name))
+            sections[other.name] += fmt::format("| {} | {} | {} |\n", feature.name, reason, hint);
+        else
+            exclusions += fmt::format(
+                "| {} | {}{}{} | {} | {} |\n", feature.name, other.name,
+                only_on.name.empty() ? "" : ", on ", only_on.name, reason, hint);
+    }
+    std::string page = R"(# Combining features
+<!-- Generated from src/preflight/rules.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
+
+A subscription's options work together, except as listed here. These combinations fail with
+`invalid_config` before any handler runs.
+
+## Requirements
+| feature | needs |
+|---|---|
+)" + needs + R"(
+## Exclusions
+| feature | cannot be combined with | because | instead |
+|---|---|---|---|
+)" + exclusions;
+    for (const auto& [name, rows] : sections)
+        page += fmt::format(
+            "\n## A{}\n| excludes | because | instead |\n|---|---|---|\n{}", name.substr(1), rows);
+    expect_golden("../../../docs/combinations.md", page);
+}
+
+}} // namespace rowq::test

@@ -3,7 +3,7 @@
 
 #include "base/event_fd.hpp"
 #include "consume/consumer.hpp"
-#include "db/commit_watcher.hpp"
+#include "db/database.hpp"
 #include "runtime/service.hpp"
 
 #include <memory>

@@ -4,7 +4,7 @@
 
 #include "claim/claims.hpp"
 #include "claim/lease/lease_table.hpp"
-#include "db/pooled_transaction.hpp"
+#include "db/database.hpp"
 
 #include <memory>
 

@@ -2,13 +2,11 @@
 #pragma once
 
 #include "db/cluster.hpp"
-#include "db/commit_watcher.hpp"
 #include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 #include "db/database_kind.hpp"
 #include "db/file_locks.hpp"
 #include "db/pool.hpp"
-#include "db/pooled_transaction.hpp"
 #include "db/user_session.hpp"
 
 #include <rowq/dialect.hpp>
@@ -24,6 +22,43 @@
 #include <string_view>
 
 namespace rowq::detail::db {
+
+// A connection reserved for one long-running transaction. See Database::open_transaction().
+// Rolls back if destroyed without commit(). Not thread safe.
+class PooledTransaction {
+public:
+    virtual ~PooledTransaction() = default;
+    PooledTransaction() = default;
+    PooledTransaction(const PooledTransaction&) = delete;
+    PooledTransaction& operator=(const PooledTransaction&) = delete;
+
+    // The connection. Its in_transaction() shows whether the transaction has begun. Do not commit
+    // or roll back through it.
+    [[nodiscard]] virtual Connection& session() = 0;
+
+    // Commits and releases the connection. Throws Error if the commit fails.
+    virtual void commit() = 0;
+};
+
+// Detects external commits on a database that has no notifications (SQLite).
+// Watches for commits by other processes and by connections of this process that the Database does
+// not own. The base class never reports any, which suits an in-memory database.
+// Not thread safe. Must be destroyed before its Database.
+class CommitWatcher {
+public:
+    CommitWatcher() = default;
+    virtual ~CommitWatcher() = default;
+    CommitWatcher(const CommitWatcher&) = delete;
+    CommitWatcher& operator=(const CommitWatcher&) = delete;
+
+    // A file descriptor that becomes readable when poll() should be called, or -1 if there is none.
+    [[nodiscard]] virtual int descriptor() const noexcept { return -1; }
+
+    // Returns true if an external commit has become visible since the last call, or on the first.
+    // May block briefly. Returns false if another writer keeps its transaction open; call again
+    // later.
+    [[nodiscard]] virtual bool poll() noexcept { return false; }
+};
 
 struct Options {
     std::size_t pool_size = 10; // maximum connections; on SQLite, maximum read connections

@@ -1,18 +1,148 @@
 // Assembles a scrape from the event counters, the broker's health and the backlog of tables.
-#include "metrics/backlog_reader.hpp"
 #include "metrics/backlog_series.hpp"
 #include "metrics/event_metrics.hpp"
 #include "metrics/families.hpp"
-#include "metrics/limit_series.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/limit.hpp>
 #include <rowq/metrics.hpp>
 
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
+#include <chrono>
+#include <exception>
+#include <future>
 #include <map>
+#include <memory>
 #include <mutex>
+#include <optional>
+#include <span>
+#include <string_view>
 #include <utility>
+#include <vector>
+
+namespace rowq::detail::metrics { namespace {
+
+constexpr std::chrono::milliseconds max_reading_wait{200};
+
+std::optional<TableStats> try_stats(const Admin& admin) try {
+    return admin.stats();
+} catch (const std::exception&) {
+    return std::nullopt;
+}
+
+std::vector<LimitStatus> try_limits(const Admin& admin) try {
+    return admin.limits();
+} catch (const std::exception&) {
+    return {};
+}
+
+std::optional<ScheduleStats> try_schedule_stats(const Admin& admin) try {
+    return admin.schedule_stats();
+} catch (const std::exception&) {
+    return std::nullopt;
+}
+
+// Reads the stats of a table in the background, so that a scrape never depends on the database.
+// Runs at most one reading at a time, and none unless asked. The destructor waits for it. Thread
+// safe.
+class BacklogReader {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    struct Reading {
+        std::optional<TableStats> stats; // empty if the reading failed
+        std::vector<LimitStatus> limits; // empty if they could not be read
+        Time ended;
+        std::optional<ScheduleStats> schedules; // empty if that part failed
+    };
+
+    BacklogReader(Admin admin, std::chrono::milliseconds refresh)
+        : admin_(std::move(admin)), refresh_(refresh) {}
+
+    // Starts a reading, unless one is in progress or the latest is recent.
+    void refresh() {
+        using std::chrono::steady_clock;
+        const std::lock_guard lock(mutex_);
+        adopt_finished_reading();
+        const auto now = steady_clock::now();
+        if (in_progress_.valid()) return;
+        if (latest_ &&
+            std::chrono::floor<std::chrono::milliseconds>(now - latest_->ended) < refresh_)
+            return;
+        started_ = now;
+        in_progress_ = std::async(std::launch::async, [this] {
+            auto stats = try_stats(admin_);
+            const auto schedules = stats ? try_schedule_stats(admin_) : std::nullopt;
+            auto limits = stats ? try_limits(admin_) : std::vector<LimitStatus>();
+            return std::make_shared<const Reading>(
+                Reading{std::move(stats), std::move(limits), steady_clock::now(), schedules});
+        });
+    }
+
+    // Returns the latest finished reading, or null if there is none. First waits for a reading in
+    // progress until it has run for 200 ms.
+    [[nodiscard]] std::shared_ptr<const Reading> latest() {
+        std::unique_lock lock(mutex_);
+        if (const auto reading = in_progress_; reading.valid()) {
+            const auto deadline = started_ + max_reading_wait;
+            lock.unlock();
+            reading.wait_until(deadline);
+            lock.lock();
+        }
+        adopt_finished_reading();
+        return latest_;
+    }
+
+private:
+    // Requires mutex_.
+    void adopt_finished_reading() {
+        if (in_progress_.valid() &&
+            in_progress_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+            latest_ = std::exchange(in_progress_, {}).get();
+    }
+
+    const Admin admin_;
+    const std::chrono::milliseconds refresh_;
+    std::mutex mutex_; // guards what follows
+    std::shared_ptr<const Reading> latest_;
+    Time started_;
+    std::shared_future<std::shared_ptr<const Reading>> in_progress_; // destroyed before admin_
+};
+
+// Turns the limits of a table into a bounded number of series.
+// Reports the first 200 limits. Partition keys get no series of their own.
+void collect_limits(
+    std::string_view table, std::span<const LimitStatus> limits, Families& families) {
+    constexpr std::size_t max_reported = 200;
+    for (const auto& status : limits.first(std::min(limits.size(), max_reported))) {
+        const Limit& limit = status.limit;
+        const Labels labels{
+            {"table", label_value(table)},
+            {"queue", label_value(limit.queue.empty() ? table : limit.queue)},
+            {"scope", limit.per_key ? "key" : "queue"}};
+        families.gauge(
+            {"rowq_limit_reached", "Queues or partition keys that cannot start a job now."}, labels,
+            status.reached);
+        if (limit.concurrency) {
+            families.gauge(
+                {"rowq_limit_concurrency", "Jobs that may be in flight at once."}, labels,
+                *limit.concurrency);
+            families.gauge(
+                {"rowq_limit_slots_in_use", "Concurrency slots that workers hold."}, labels,
+                status.slots_in_use);
+        }
+        if (limit.rate)
+            families.gauge(
+                {"rowq_limit_jobs_per_second", "How fast jobs may start."}, labels,
+                static_cast<double>(limit.rate->jobs) /
+                    std::chrono::duration<double>(limit.rate->period).count());
+    }
+}
+
+}} // namespace rowq::detail::metrics
 
 namespace rowq {
 

@@ -5,16 +5,26 @@
 #include "db/deadline.hpp"
 #include "db/host_selector.hpp"
 #include "db/postgres/handle.hpp"
-#include "db/postgres/pooler_detection.hpp"
 #include "db/postgres/url.hpp"
 
 #include <rowq/dialect.hpp>
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
+#include <functional>
 #include <memory>
 
 namespace rowq::detail::db {
+
+// Detects transaction pooling, where a proxy such as PgBouncer may assign a different server
+// session to each transaction.
+enum class Pooling : std::uint8_t { unknown, none, transactions };
+
+// `session` must be new, idle and not in pipeline mode. `connect_another` opens a second connection
+// to the same host, or returns null. Takes one round trip if there is no proxy.
+[[nodiscard]] Pooling detect_pooling(
+    PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline);
 
 class PgLockMonitor;
 

@@ -1,7 +1,7 @@
 // The single writer thread of an SQLite database, with group commit.
 #pragma once
 
-#include "db/pooled_transaction.hpp"
+#include "db/database.hpp"
 #include "db/sqlite/connection.hpp"
 
 #include <atomic>

@@ -1,11 +1,15 @@
-// The names of the public enumerators, and of counts.
+// The text forms of the public enumerators, counts and ids.
 #include <rowq/admin.hpp>
+#include <rowq/fifo_order.hpp>
 #include <rowq/health.hpp>
+#include <rowq/isolation.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/unique.hpp>
+#include <rowq/value.hpp>
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 
 namespace rowq {
 
@@ -58,6 +62,29 @@ std::string to_string(const Count& count) {
     const auto number = std::to_string(count.value);
     if (count.accuracy == Count::Accuracy::at_least) return number + "+";
     return count.accuracy == Count::Accuracy::estimate ? "~" + number : number;
+}
+
+std::string_view to_string(FifoOrder order) noexcept {
+    static constexpr std::array<std::string_view, 3> names{"relaxed", "strict", "strict-skip-dead"};
+    return names.at(static_cast<std::size_t>(order));
+}
+
+std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept {
+    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict, FifoOrder::strict_skip_dead}) {
+        if (to_string(order) == name) return order;
+    }
+    return std::nullopt;
+}
+
+std::string_view to_string(Isolation level) noexcept {
+    static constexpr std::array<std::string_view, 4> names{
+        "read_uncommitted", "read_committed", "repeatable_read", "serializable"};
+    return names.at(static_cast<std::size_t>(level));
+}
+
+std::string to_string(const Id& id) {
+    if (const auto* number = std::get_if<std::int64_t>(&id)) return std::to_string(*number);
+    return std::get<std::string>(id);
 }
 
 } // namespace rowq

@@ -5,7 +5,7 @@ MAKEFLAGS += --no-print-directory
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	test-guides test-clusters test-citus demo-ui docs format clean help install package test-package
+	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -110,6 +110,12 @@ torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length o
 	@tools/build dev
 	@ROWQ_TORTURE=$(SECONDS) tools/servers run -- \
 		tools/run-tests -j6 --timeout $$((300 + 2 * $(or $(SECONDS),0))) "Torture.*($$ONLY)"
+
+test-model:  ## try random combinations of features, actions and faults; SEEDS=1-2000 selects them
+	@tools/setup test
+	@tools/build dev
+	@ROWQ_SEEDS=$(or $(SEEDS),1-2000) tools/servers run -- \
+		tools/run-tests -j12 --timeout 3600 "^model\..*($$ONLY)"
 
 soak:  ## inject random faults in all cells at once for 30 minutes; SECONDS=300 changes that
 	@tools/setup test

@@ -1,0 +1,325 @@
+// Tries random combinations of features, pushes, operator actions and faults on real worker
+// processes. Checks liveness here, and safety in history.cpp.
+//
+// ROWQ_SEEDS=FIRST-LAST selects the seeds. Each belongs to one cell. A seed fixes the features and
+// the kinds of steps, but not the timing, so a failure prints the whole history.
+#include "model/history.hpp"
+#include "support/child.hpp"
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+#include "support/required.hpp"
+
+#include <rowq/admin.hpp>
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <fstream>
+#include <set>
+
+namespace rowq::test::model { namespace {
+
+using namespace std::chrono_literals;
+
+class Experiment {
+public:
+    Experiment(Server server, const Scenario& scenario)
+        : scenario_(scenario), database_(make_database(server)) {
+        create_standard_table(console_, scenario.table());
+        session().run("CREATE TABLE ledger (job integer)");
+        if (scenario.order == Order::keys) require_partition_key();
+        for (const auto& limit : scenario.limits) admin_.set_limit(limit);
+        if (scenario.has_faults && server != Server::sqlite) relay_.emplace(*database_);
+    }
+
+    // Returns the violations, if any.
+    std::vector<std::string> run() try {
+        for (int jobs = random_.below(25); jobs > 0; --jobs) push();
+        history_.began = now();
+        for (auto& worker : workers_) start(worker);
+        for (int steps = 0; steps < 50; ++steps) step();
+        wait_until("all jobs have ended", [&] { return clear_obstacles(); });
+        for (auto& worker : workers_) stop(worker);
+        read_log();
+        for (const auto& number : session().column("SELECT job FROM ledger"))
+            ++history_.jobs.at(std::stoul(number)).ledger_rows;
+        return violations(scenario_, history_);
+    } catch (const std::exception& error) {
+        return {error.what()};
+    }
+
+    // The events in the order of their time, and then the rows that are left.
+    std::string transcript() {
+        read_log();
+        std::string text;
+        for (const auto& [time, line] : lines_)
+            text += fmt::format("{:9} {}\n", time - history_.began, line);
+        for (const auto& row : session().rows("SELECT * FROM jobs WHERE " + not_done()))
+            text += fmt::format("{}\n", fmt::join(row, " | "));
+        return text;
+    }
+
+private:
+    struct Worker {
+        int number = 0;
+        std::optional<Child> process;
+    };
+
+    Session& session() { return database_->session(); }
+    [[nodiscard]] std::string not_done() const {
+        return scenario_.keeps_done ? "processed_at IS NULL" : "1 = 1";
+    }
+    void note(std::string text) { lines_.emplace(now(), std::move(text)); }
+
+    void require_partition_key() {
+        if (database_->server() != Server::sqlite)
+            return session().run(database_->of(
+                "ALTER TABLE jobs ALTER partition_key SET NOT NULL", "",
+                "ALTER TABLE jobs MODIFY partition_key varchar(255) NOT NULL"));
+        const auto statements = session().column(
+            "SELECT replace(sql, 'partition_key TEXT', 'partition_key TEXT NOT NULL') FROM "
+            "sqlite_master WHERE tbl_name = 'jobs' AND sql IS NOT NULL ORDER BY type <> 'table'");
+        session().run(fmt::format("DROP TABLE jobs; {}", fmt::join(statements, ";")));
+    }
+
+    void start(Worker& worker) {
+        worker.number = ++last_worker_;
+        worker.process.emplace(
+            "model_worker",
+            std::vector<std::string>{
+                relay_ ? relay_->url() : database_->url(),
+                std::string(to_string(scenario_.strategy)), std::to_string(scenario_.seed),
+                std::to_string(worker.number), log_path_});
+        if (const auto line = worker.process->line(); line != "ready")
+            throw std::runtime_error("a worker did not start: " + line.value_or("no output"));
+    }
+    static void stop(Worker& worker) {
+        worker.process->close_input();
+        if (worker.process->wait() != 0) throw std::runtime_error("a worker has crashed");
+    }
+
+    void read_log() {
+        log_.clear();
+        for (std::string part; std::getline(log_, part);) {
+            unread_ += part;
+            if (log_.eof()) return; // the rest of the line is being written
+            history_.record(unread_);
+            lines_.emplace(std::stoll(unread_), "    worker" + unread_.substr(unread_.find(' ')));
+            unread_.clear();
+        }
+    }
+    template <class Condition>
+    void wait_until(const std::string& what, const Condition& condition) {
+        if (!eventually(
+                soon, [&] { return read_log(), condition(); }, 30ms))
+            throw std::runtime_error("stuck: it never happens that " + what);
+    }
+
+    void step() {
+        std::this_thread::sleep_for(1ms * random_.below(8)); // varies the interleaving
+        read_log();
+        const int choice = random_.below(100);
+        if (choice < 5 && scenario_.has_faults) return inject_fault();
+        if (choice >= 80 && scenario_.operates && !history_.jobs.empty()) return operate();
+        push();
+    }
+
+    // Prefers the jobs that started last, because acting on those causes the races.
+    Job& pick_job() {
+        const auto back = static_cast<std::size_t>(random_.below(4));
+        Job& any = random_.pick(history_.jobs);
+        const auto& runs = history_.runs;
+        return back < 3 && back < runs.size() ? history_.jobs.at(runs[runs.size() - 1 - back].job)
+                                              : any;
+    }
+
+    void push() {
+        constexpr std::array scripts{"r", "b", "b", "p", "p", "x", "d", "rb", "bp", "rbrbr"};
+        Job job{
+            .number = history_.jobs.size(),
+            .queue = queues.at(random_.percent(70) ? 0 : 1),
+            .key = fmt::format("k{}", random_.below(scenario_.keys)),
+            .priority = random_.percent(40) ? 5 : 0,
+            .delayed = random_.percent(10)};
+        if (random_.percent(50) && scenario_.unique) {
+            job.unique_key = fmt::format("u{}", random_.below(2));
+            job.policy = static_cast<OnConflict>(random_.below(3));
+        }
+        const bool fails = random_.percent(job.unique_key.empty() ? 25 : 50);
+        const auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
+        // An explicit delay keeps all due times on one clock.
+        const PushOptions options{
+            .delay = job.delayed ? 40ms : 0ms, .priority = job.priority, .partition_key = job.key};
+        auto& publisher =
+            publishers_.try_emplace(job.queue, console_, table_, job.queue).first->second;
+        job.pushed.begin = now();
+        PushResult result;
+        if (job.unique_key.empty())
+            result.id = publisher.push(payload, options);
+        else
+            result = publisher.push_unique(
+                job.unique_key, payload, {.on_conflict = job.policy, .push = options});
+        job.pushed.end = now();
+        job.id = std::get<std::int64_t>(result.id);
+        job.result = result.outcome;
+        constexpr std::array policies{" keep", " replace", " follow"};
+        note(fmt::format(
+            "push job {} ({} {} priority {}{}) {}{}: id {} {}", payload, job.queue, job.key,
+            job.priority, job.delayed ? " delayed" : "", job.unique_key,
+            job.unique_key.empty() ? "" : policies.at(static_cast<std::size_t>(job.policy)), job.id,
+            rowq::to_string(job.result)));
+        history_.jobs.push_back(std::move(job));
+    }
+
+    // Sets a time in each job of the queue that does not have it yet.
+    void mark(const std::string& queue, Time Job::*time) {
+        for (Job& job : history_.jobs) {
+            if (job.queue == queue) job.*time = std::min(job.*time, now());
+        }
+    }
+
+    void operate() {
+        const Job& job = pick_job();
+        const int choice = random_.below(100);
+        if (choice < 60) {
+            cancel(job.id, choice < 20);
+        } else if (choice < 85) {
+            mark(job.queue, &Job::retried);
+            note(fmt::format("retry {}: {}", job.queue, admin_.retry_now({.queue = job.queue})));
+        } else if (choice < 97) {
+            redrive();
+        } else if (history_.pauses.empty()) {
+            pause();
+        }
+    }
+
+    // The last push that wrote the row. A replacement may keep the id.
+    Job& job_with(std::int64_t id) {
+        return *std::find_if(history_.jobs.rbegin(), history_.jobs.rend(), [&](const Job& job) {
+            return job.id == id && job.exists();
+        });
+    }
+
+    void cancel(std::int64_t id, bool deletes) {
+        const Time begin = now();
+        const auto result = deletes ? admin_.remove(id, 0ms) : admin_.cancel(id, 0ms);
+        note(fmt::format(
+            "{} id {}: {}", deletes ? "delete" : "cancel", id, rowq::to_string(result)));
+        Job& job = job_with(id);
+        if (result == CancelResult::finished || result == CancelResult::not_found ||
+            job.cancelled.happened())
+            return;
+        job.cancelled = {begin, now()};
+        job.cancel_was_pending = result == CancelResult::requested;
+    }
+
+    std::vector<std::string> dead_ids() {
+        return session().column("SELECT id FROM jobs WHERE failed_at IS NOT NULL");
+    }
+
+    void redrive() {
+        for (const auto& id : dead_ids()) {
+            Job& job = job_with(std::stoll(id));
+            if (job.cancelled.happened()) continue;
+            job.redriven = std::min(job.redriven, now());
+            note(fmt::format("redrive id {}: {}", id, admin_.redrive({.ids = {job.id}})));
+        }
+    }
+
+    void pause() {
+        admin_.pause();
+        const std::size_t subscriptions = scenario_.order == Order::all_queues ? 1 : queues.size();
+        wait_until("all workers pause", [&] {
+            return std::ranges::all_of(workers_, [&](const Worker& worker) {
+                return history_.paused_subscriptions[worker.number] == subscriptions;
+            });
+        });
+        history_.pauses.push_back({.begin = now()});
+        for (int steps = 0; steps < 10; ++steps) step();
+        history_.pauses.back().end = now();
+        admin_.resume();
+        note("resume");
+    }
+
+    void inject_fault() {
+        Worker& worker = random_.pick(workers_);
+        const int choice = random_.below(3);
+        if (choice == 0) { // no fault, so it excuses nothing
+            note(fmt::format("restart worker {}", worker.number));
+            stop(worker);
+            return start(worker);
+        }
+        history_.first_fault = std::min(history_.first_fault, now());
+        if (choice == 1 && relay_) {
+            note("disconnect");
+            history_.first_disconnect = std::min(history_.first_disconnect, now());
+            return relay_->cut();
+        }
+        note(fmt::format("kill worker {}", worker.number));
+        worker.process.reset();
+        start(worker);
+    }
+
+    // Retries the parked jobs and deletes the dead ones. Nothing else may need an operator. Returns
+    // whether all jobs have ended.
+    bool clear_obstacles() {
+        for (const auto& id : dead_ids()) {
+            Job& job = job_with(std::stoll(id));
+            job.found_dead = std::min(job.found_dead, now());
+            note(fmt::format("delete dead id {}: {}", id, admin_.remove_all({.ids = {job.id}})));
+        }
+        const auto parked = "retry_after BETWEEN " + instant_from_now(*database_, 3'000) + " AND " +
+                            instant_from_now(*database_, 4'000);
+        for (const auto& id : session().column("SELECT id FROM jobs WHERE " + parked)) {
+            Job& job = job_with(std::stoll(id));
+            job.retried = std::min(job.retried, now());
+            if (admin_.retry_now({.ids = {job.id}}) > 0) note("retry id " + id);
+        }
+        return session().number("SELECT count(*) FROM jobs WHERE " + not_done()) == 0;
+    }
+
+    const Scenario& scenario_;
+    Random random_{~scenario_.seed};
+    std::unique_ptr<TestDatabase> database_;
+    Broker console_{database_->url(), BrokerOptions().observer(std::make_shared<Recorder>())};
+    const rowq::Table<void> table_ = standard_table(scenario_.table());
+    Admin admin_{console_, table_};
+    std::map<std::string, Publisher<std::string>> publishers_;
+
+    TemporaryFolder folder_;
+    const std::string log_path_ = folder_.path() / "log";
+    std::fstream log_{log_path_, std::ios::in | std::ios::app};
+    std::string unread_;
+    std::multimap<Time, std::string> lines_;
+    History history_;
+
+    std::optional<RelayTo> relay_;
+    std::array<Worker, 2> workers_;
+    int last_worker_ = 0;
+};
+
+class Features : public testing::TestWithParam<Case> {};
+ROWQ_EVERY_CASE(Features);
+
+TEST_P(Features, keep_the_guarantees_in_any_combination) {
+    const auto [server, strategy] = GetParam();
+    ROWQ_SKIP_IF(missing(server));
+    const char* const chosen = std::getenv("ROWQ_SEEDS");
+    const std::string seeds = chosen != nullptr ? chosen : "1-36";
+    const auto cell = 3 * static_cast<unsigned>(server) + static_cast<unsigned>(strategy);
+    int failures = 0;
+    for (auto seed = std::stoul(seeds); seed <= std::stoul(seeds.substr(seeds.find('-') + 1));
+         ++seed) {
+        if (seed % 12 != cell) continue;
+        const Scenario scenario(strategy, seed);
+        Experiment experiment(server, scenario);
+        const auto found = experiment.run();
+        if (found.empty()) continue;
+        ADD_FAILURE() << fmt::format(
+            "{}{}\nviolation: {}", experiment.transcript(), scenario.describe(),
+            fmt::join(std::set(found.begin(), found.end()), "\nviolation: "));
+        ASSERT_LT(++failures, 5) << "the remaining seeds were not tried";
+    }
+}
+
+}} // namespace rowq::test::model

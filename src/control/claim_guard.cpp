@@ -2,7 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
-#include "preflight/topology.hpp"
+#include "preflight/startup_checks.hpp"
 #include "query/bind.hpp"
 #include "sql/cancel.hpp"
 
@@ -16,12 +16,17 @@ ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
       table_name_(sql::lower(table.table.relation())) {
     if (by_key_ || (file_locks_ != nullptr && table.uses(ClaimStrategy::row_lock)))
         probe_ = sql::probe_claim(table);
+    if (sql::shares_lock_keys(table.table)) read_clock_ = table.dialect.server_clock();
 }
 
 std::vector<Id> ClaimGuard::unclaimed(
     db::Transaction& transaction, std::span<const Id> ids, Timestamp now) {
     preflight::throw_errors(refusals_);
     if (!probe_ || ids.empty()) return {ids.begin(), ids.end()};
+    // A job may have become due since the caller read the time, or be due by a worker's clock.
+    const auto read = [&] { return query::run_in(transaction)(query::bind(*read_clock_, {})); };
+    now = std::max(now, read_clock_ ? as_timestamp(read().at(0, 0)).value() : Clock().now());
+    now += preflight::max_clock_skew;
     std::vector<db::Call> calls;
     for (const auto& id : ids) calls.push_back(query::bind(*probe_, {.now = now, .id = id}));
     const auto results = transaction.run(calls);

@@ -34,6 +34,7 @@ private:
     bool by_key_;
     std::string table_name_;
     std::optional<sql::Statement> probe_;
+    std::optional<sql::Statement> read_clock_;
     std::map<std::uint64_t, db::FileLock> held_;
 };
 

@@ -231,15 +231,13 @@ void StartupChecks::add_missing_privileges(const std::vector<std::string>& missi
 
 // Leases and due times are compared with the host's clock, so hosts must agree.
 Findings StartupChecks::check_clock(const Clock& clock) const {
-    // The clock skew tolerated for tables without leases, where skew only shifts due times.
-    constexpr std::chrono::milliseconds max_skew{10'000};
     const bool lease = request_.table.strategy() == ClaimStrategy::lease;
     // Read the clock for every strategy: a database-based clock synchronizes on first use.
     const auto before = clock.now();
     if (!lease && !request_.table.has(Role::retry_after)) return {};
     const auto result = read(dialect_.server_clock());
     const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
-    const auto limit = lease ? request_.lease / 4 : max_skew;
+    const auto limit = lease ? request_.lease / 4 : max_clock_skew;
     if (!server || (*server >= before - limit && *server <= clock.now() + limit)) return {};
     const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(before - *server);
     const auto message = fmt::format(

@@ -17,6 +17,9 @@ namespace rowq::detail::preflight {
 inline constexpr std::string_view lacks_privileges =
     "the database user lacks privileges that the subscription needs";
 
+// The clock skew tolerated for tables without leases, where skew only shifts due times.
+inline constexpr std::chrono::milliseconds max_clock_skew{10'000};
+
 // The checks run in two steps, because statements can be generated only for a valid table. A check
 // is skipped if one that it depends on has failed. Database errors are returned as findings too.
 class StartupChecks {

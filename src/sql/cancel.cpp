@@ -6,6 +6,8 @@
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 
+#include <algorithm>
+
 namespace rowq::detail::sql {
 
 CancelEffect cancel_effect(const Table& table) noexcept {
@@ -63,12 +65,18 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
         t.statement(cancel_change(t, effect) + row)};
 }
 
+bool shares_lock_keys(const Table& table) {
+    return !table.lock_key().empty() && std::ranges::none_of(table.lock_key(), [&](auto& part) {
+        return part.is_column && part.text == table.column(Role::id);
+    });
+}
+
 // IS TRUE keeps this a lookup by id.
 Statement probe_claim(const TableSql& t) {
     std::string value = "NULL";
     if (t.uses(ClaimStrategy::advisory)) value = t.dialect.advisory_key_is_free(t);
     if (value.empty()) value = t.lock_key();
-    const Sql due = in_state(t, RowState::due);
+    const Sql due = shares_lock_keys(t.table) ? in_state(t, RowState::due) : is_pending(t);
     return t.statement(
         "SELECT " + value + " FROM " + t.name +
         where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));

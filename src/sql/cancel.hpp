@@ -32,8 +32,12 @@ struct CancelStatements {
 };
 [[nodiscard]] CancelStatements cancel_statements(const JobView& view, CancelEffect effect);
 
-// Returns a row if the job Parameter::id is due, and so may be running without a lease. On a server
-// the value says whether the job's advisory lock is free. On SQLite it is the lock key, or NULL.
+// Whether several jobs can have the same lock key, so that its lock does not tell which one runs.
+[[nodiscard]] bool shares_lock_keys(const Table& table);
+
+// Returns a row if the job Parameter::id may be running without a lease: it is unfinished and, if
+// shares_lock_keys(), due by Parameter::now. On a server the value says whether the job's advisory
+// lock is free. On SQLite it is the lock key, or NULL.
 [[nodiscard]] Statement probe_claim(const TableSql& t);
 
 } // namespace rowq::detail::sql

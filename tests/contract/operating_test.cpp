@@ -488,6 +488,20 @@ TEST_P(Cancelling, a_worker_of_another_queue_does_not_overlook_a_claim) {
     EXPECT_EQ(count(), 1);
 }
 
+// So it looks to an action that read the time just before the job became due.
+TEST_P(Cancelling, a_claimed_job_that_looks_delayed_is_not_changed) {
+    if (lease() || (row_lock() && !sqlite())) GTEST_SKIP() << "the row shows the claim";
+    add({.id = 1, .account = "ada"});
+    add({.id = 2, .due = far_future, .account = "ada"});
+    Claiming holder(database(), mortal_jobs());
+    const auto held = holder.next();
+    session().run(
+        "UPDATE jobs SET retry_after = " + instant_from_now(database(), 8) + " WHERE id = 1");
+    EXPECT_EQ(admin().remove_all({.queue = "q"}), 1);
+    EXPECT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    EXPECT_EQ(count("id = 1"), 1);
+}
+
 class OperatingServices : public Operating {};
 
 ROWQ_CASES(OperatingServices, cases_where([](const Case& c) {

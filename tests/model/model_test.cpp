@@ -69,6 +69,9 @@ private:
     [[nodiscard]] std::string not_done() const {
         return scenario_.keeps_done ? "processed_at IS NULL" : "1 = 1";
     }
+    long long jobs_left() {
+        return session().number("SELECT count(*) FROM jobs WHERE " + not_done());
+    }
     void note(std::string text) { lines_.emplace(now(), std::move(text)); }
 
     void require_partition_key() {
@@ -93,9 +96,12 @@ private:
         if (const auto line = worker.process->line(); line != "ready")
             throw std::runtime_error("a worker did not start: " + line.value_or("no output"));
     }
-    static void stop(Worker& worker) {
+    // A shutdown abandons its statements after 3 s, so a slower one counts as a fault.
+    void stop(Worker& worker) {
+        const Time begin = now();
         worker.process->close_input();
         if (worker.process->wait() != 0) throw std::runtime_error("a worker has crashed");
+        if (now() - begin >= 3s / 1us) history_.first_fault = std::min(history_.first_fault, begin);
     }
 
     void read_log() {
@@ -108,11 +114,17 @@ private:
             unread_.clear();
         }
     }
+    // A slow machine gets more time for as long as jobs keep ending.
     template <class Condition>
     void wait_until(const std::string& what, const Condition& condition) {
-        if (!eventually(
-                soon, [&] { return read_log(), condition(); }, 30ms))
-            throw std::runtime_error("stuck: it never happens that " + what);
+        const auto holds = [&] {
+            read_log();
+            return condition();
+        };
+        for (auto left = jobs_left(); !eventually(soon, holds, 50ms);) {
+            if (const auto before = std::exchange(left, jobs_left()); left == before)
+                throw std::runtime_error("stuck: it never happens that " + what);
+        }
     }
 
     void step() {
@@ -275,7 +287,7 @@ private:
             job.retried = std::min(job.retried, now());
             if (admin_.retry_now({.ids = {job.id}}) > 0) note("retry id " + id);
         }
-        return session().number("SELECT count(*) FROM jobs WHERE " + not_done()) == 0;
+        return jobs_left() == 0;
     }
 
     const Scenario& scenario_;

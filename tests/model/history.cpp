@@ -127,7 +127,10 @@ private:
         const auto failures = count_runs(job, [&](const Run& earlier) {
             return earlier.time.begin < start && earlier.settled_as.starts_with("retry");
         });
-        if (run.attempt != failures + 1)
+        // A worker may be killed between a commit and its report.
+        const auto unknown =
+            count_runs(job, [](const Run& one) { return one.fate.empty() || one.fate == "error"; });
+        if (run.attempt <= failures || run.attempt > failures + unknown + 1)
             report("job {} is on attempt {} after {} failures", job.number, run.attempt, failures);
     }
 

@@ -105,7 +105,11 @@ public:
 
     /// Sets the maximum number of jobs per call of a batch handler. One claim yields one batch.
     ///
-    /// FIFO groups, and row locks above read_committed, always use batches of one. With advisory
+    /// With FIFO groups or ordered_by_key(), a batch holds the first jobs of up to 100 groups, each
+    /// in order. The jobs behind a group's first outcome other than ack() or drop() are released
+    /// without using an attempt.
+    ///
+    /// Row locks above read_committed always use batches of one. With advisory
     /// locks on a database server each job needs a connection, so a batch holds up to 10 jobs, or
     /// as many as BrokerOptions::pool_size() allows.
     ///
@@ -118,8 +122,7 @@ public:
     /// Sets how long a free worker waits for a batch to fill, from when it first sees a due job.
     ///
     /// The batch starts early once batch() jobs are due. Waiting jobs are not claimed, so a stop or
-    /// a crash does not affect them. Requires a batch handler. Not for FIFO groups or
-    /// ordered_by_key().
+    /// a crash does not affect them. Requires a batch handler.
     ///
     /// @param max_wait At most 24 h. Default: 0, which runs whatever is due at once.
     Subscription& batch_wait(std::chrono::milliseconds max_wait) {
@@ -290,7 +293,7 @@ public:
     ///
     /// Priorities and due times order the jobs within each key. Jobs whose key is NULL count as one
     /// key. A batch holds the jobs of one key. Requires a `partition_key` column, and warns at
-    /// startup if it has no index. Not with Table::fifo(), batch_wait() or CustomSql::claim.
+    /// startup if it has no index. Not with Table::fifo() or CustomSql::claim.
     ///
     /// @param weights How many jobs or batches a key may start per turn, by the key's text: 1 to
     ///   1,000. Other keys have the weight 1. Not with ordered_by_key().

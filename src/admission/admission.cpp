@@ -68,8 +68,9 @@ Limits select_limits(
         if (reads_every_queue(table) ? limit.queue == queue.dead_letter
                                      : !is_own_queue(limit.queue))
             continue;
-        // A FIFO group runs one job at a time anyway.
-        if (table.fifo() && (limit.per_key || !table.ordered_by_key())) limit.concurrency.reset();
+        // Without batches, a FIFO group runs one job at a time anyway.
+        if (table.fifo() && queue.batch == 1 && (limit.per_key || !table.ordered_by_key()))
+            limit.concurrency.reset();
         if (!limit.concurrency && !limit.rate) continue;
         if (!limit.per_key || table.keyed() || table.ordered_by_key()) {
             selected.all.push_back(std::move(limit));
@@ -291,6 +292,8 @@ Terms Admission::terms(Time now) const {
     if (!queue_.table.fifo() && queue_.batch == 1 &&
         (per_key ? !chooses_keys(queue_) : queue_.table.serializes_keys()))
         terms.max_claim = 1 + kept_in_a_row_ / 4;
+    if (queue_.table.has_ordered_batches() && (per_key || reads_every_queue(queue_.table)))
+        terms.max_claim = 2 + kept_in_a_row_;
     return terms;
 }
 
@@ -536,6 +539,7 @@ Admission::Result Admission::screen(Draft& draft, ClaimResult claimed) {
         }
     auto jobs = std::exchange(result.rows, {});
     for (std::size_t i = 0; i < jobs.size(); ++i) {
+        if (jobs[i]->place > 0 && rejected[i - 1]) rejected[i] = true;
         if (rejected[i])
             result.rejected.push_back(std::move(jobs[i]));
         else

@@ -11,6 +11,7 @@
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <exception>
 #include <functional>
@@ -24,12 +25,24 @@
 
 namespace rowq::detail::claim {
 
+// The jobs that an ordered batch has of one FIFO group: its head and those that follow. The ack of
+// each commits only with or after the acks of all before it. A drop counts as an ack.
+struct Sequence {
+    explicit Sequence(std::size_t size) : unacked(size), in_flight(size) {}
+
+    std::atomic<std::size_t> acked = 0;     // the length of the prefix whose acks have committed
+    std::vector<std::atomic<bool>> unacked; // by place: the claim has ended without an ack
+    std::atomic<std::size_t> in_flight;     // the consumer counts it down
+};
+
 // A claimed job and the transaction, lease or lock that protects it. Destroying it unsettled frees
 // its connection and locks but does not update the row.
 class ClaimedJob {
 public:
     explicit ClaimedJob(Content&& c) : content(std::move(c)) {}
-    virtual ~ClaimedJob() = default;
+    virtual ~ClaimedJob() {
+        if (sequence && sequence->acked <= place) sequence->unacked[place] = true;
+    }
     ClaimedJob(const ClaimedJob&) = delete;
     ClaimedJob& operator=(const ClaimedJob&) = delete;
 
@@ -47,6 +60,9 @@ public:
     virtual void share_transaction(ClaimedJob& other) { other.transaction = transaction; }
     std::shared_ptr<db::HandlerTransaction> transaction;
     [[nodiscard]] bool wrote() const { return transaction && transaction->begun(); }
+
+    std::shared_ptr<Sequence> sequence; // null outside ordered batches
+    std::size_t place = 0;              // in `sequence`
 
     Content content;
     std::shared_ptr<Cancellation> signal = std::make_shared<Cancellation>();

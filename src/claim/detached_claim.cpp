@@ -174,6 +174,7 @@ void settle_batch_with_writes(
         if (ran.error)
             failure = std::make_exception_ptr(
                 release_from_batch(queue, claims, *job.held, *ran.error, size));
+        if (!failure && job.held->sequence) ++job.held->sequence->acked;
         job.held.reset();
         job.owner->settled(failure);
     }

@@ -20,10 +20,9 @@ using preflight::Request;
 
 namespace {
 
-// Returns the batch size. It is 1 for FIFO groups, whose jobs run one at a time, and at isolation
-// levels where the claim's transaction may read only its own row.
+// A batch has one job at isolation levels where the claim's transaction may read only its own row.
 std::size_t batch_size_of(const Request& request, const Table& table) {
-    const bool several = request.batches && !table.fifo() && !table.locks_separately();
+    const bool several = request.batches && !table.locks_separately();
     return several ? request.options.batch.value_or(default_batch_size) : 1;
 }
 
@@ -115,6 +114,7 @@ Planned plan_queue(
     if (can_guard_leases(database, table)) table.guard_leases();
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);
+    if (batch_size_of(request, table) > 1) table.use_batches();
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
     if (request.options.batch_wait.count() > 0 && batch_size_of(request, table) > 1)

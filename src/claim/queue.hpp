@@ -26,6 +26,7 @@ using query::Position;
 using query::read_claimed;
 using query::RunCall;
 
+using RunCalls = std::function<db::Results(std::span<const db::Call>)>; // in one round trip
 using ErrorCallback = std::function<void(const Error&)>;
 using Cursor = std::optional<Position>; // start after this position; empty: at the head
 // The one partition key that a claim reads, as the database returned it; it may be Null. Empty: the

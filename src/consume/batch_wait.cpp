@@ -19,7 +19,8 @@ Admission::Result BatchWait::claim(Admission& admission, const Admission::Reques
     auto claimed = admission.claim(request);
     for (const auto& job : claimed.rows) deadlines_.erase(job->content.id);
     // The remaining jobs are unavailable. If they stayed overdue, no later batch would wait.
-    if (!claimed.full && !claimed.rescan_at) deadlines_.clear();
+    const bool jobs_follow = queue_.table.fifo() && !claimed.rows.empty();
+    if (!claimed.full && !claimed.rescan_at && !jobs_follow) deadlines_.clear();
     return claimed;
 }
 

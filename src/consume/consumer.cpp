@@ -178,9 +178,12 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     std::optional<Completer::Chained> chained;
     try {
         SmallVector<Execution, 1> executions;
-        for (const auto& job : jobs)
+        for (const auto& job : jobs) {
+            const bool is_behind = job->follows() && executions.back().decision;
             executions.push_back(
-                {.job = &as_job(job), .decision = policy_.before_run(as_job(job))});
+                {.job = &as_job(job),
+                 .decision = is_behind ? Decision{} : policy_.before_run(as_job(job))});
+        }
         handler_time = executor_.run(executions);
         policy_.after_run(executions);
         chained = completer_.complete(executions);
@@ -407,7 +410,8 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
-    if (due_again || queue_.table.all_groups()) wake_locked(job.content.queue, true);
+    const bool frees_group = job.leave_group() && queue_.table.all_groups();
+    if (due_again || frees_group) wake_locked(job.content.queue, true);
     dispatch(now);
     unlock_and_release(lock);
 }

@@ -83,7 +83,9 @@ bool DeliveryHistory::record_locked(
     }
     if (failure != nullptr) {
         // The scheduler shrinks batches until the job at fault runs alone, and only that run counts.
-        if (failure->code() == ErrorCode::batch_rolled_back && job.has_transaction()) return true;
+        if (failure->code() == ErrorCode::batch_rolled_back &&
+            (job.has_transaction() || job.follows()))
+            return true;
         const bool counted_by_claim =
             failure->code() == ErrorCode::lease_lost && !job.attempt_was_raised();
         if (!counted_by_claim)

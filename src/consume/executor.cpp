@@ -132,6 +132,12 @@ void Executor::call_batch(std::span<Execution* const> executions) const {
         while ((*undecodable)->job != &Access::state(delivery)) ++undecodable;
         (*undecodable)->delivery = std::move(delivery);
         (*undecodable)->error = std::make_exception_ptr(error);
+        // The handler must not see the later jobs of that job's FIFO group.
+        for (auto i = static_cast<std::size_t>(undecodable - executions.begin()) + 1;
+             i < executions.size() && executions[i]->job->follows(); ++i) {
+            executions[i]->delivery = std::move(deliveries[i]);
+            executions[i]->error = (*undecodable)->error;
+        }
     };
     const auto open_transaction = [&] {
         std::vector<Job*> decoded;

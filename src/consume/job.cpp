@@ -12,10 +12,11 @@ namespace rowq::detail::consume {
 Job::Job(
     std::unique_ptr<claim::ClaimedJob> held, const Table& table, std::weak_ptr<Completer> completer)
     : DeliveryState(std::move(held->content)),
-      ScheduledJob(content, content.lease_expired),
+      ScheduledJob(content, content.lease_expired, held->place > 0),
       completer_(std::move(completer)),
       table_(table.name()),
       signal_(held->signal),
+      sequence_(held->sequence),
       fingerprint_(fingerprint_of(content)),
       held_(std::move(held)) {
     // The settlement needs these parts of the content that was moved out.

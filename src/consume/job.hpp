@@ -78,6 +78,9 @@ public:
     // Frees the payload early, since the job may wait a long time for its commit.
     void free_payload() noexcept;
 
+    // Call once, when the job is done. Returns whether its claim has no other job of its FIFO group left.
+    [[nodiscard]] bool leave_group() noexcept { return !sequence_ || --sequence_->in_flight == 0; }
+
     // A hash of the job's data, to distinguish jobs that reuse an id.
     [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }
     [[nodiscard]] std::chrono::steady_clock::time_point claimed_at() const noexcept {
@@ -144,6 +147,7 @@ private:
     std::weak_ptr<Completer> completer_;
     std::string table_;
     std::shared_ptr<claim::Cancellation> signal_;
+    std::shared_ptr<claim::Sequence> sequence_;
     std::size_t fingerprint_;
     std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
     std::atomic<std::thread::id> handler_thread_{};

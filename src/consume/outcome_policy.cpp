@@ -41,6 +41,12 @@ void release_acks_of_mixed_batch(std::span<Execution> executions) {
     }
 }
 
+// Whether the later jobs of the job's FIFO group must be released, whatever their own outcomes are.
+bool ends_sequence(const Execution& one) {
+    return one.error || !one.decision ||
+           (one.decision->outcome != ack() && one.decision->outcome != drop());
+}
+
 // The read-only delivery that on_failure() sees.
 class DeliveryView final : public DeliveryState {
 public:
@@ -179,7 +185,16 @@ void OutcomePolicy::after_run(std::span<Execution> executions) {
     // If any job of a batch interrupted the handler, each job that it gives up on is released.
     const bool interrupted =
         std::ranges::any_of(executions, [&](const auto& one) { return is_interrupted(*one.job); });
+    const Execution* previous = nullptr;
     for (auto& execution : executions) {
+        const Execution* const before = std::exchange(previous, &execution);
+        if (before != nullptr && execution.job->follows() && ends_sequence(*before)) {
+            const bool cancelled =
+                execution.job->cancelled() ||
+                (execution.decision && execution.decision->reason == Reason::cancelled);
+            execution.decision = Decision{.reason = cancelled ? Reason::cancelled : Reason::normal};
+            continue;
+        }
         if (!execution.error) {
             if (execution.delivery && execution.decision)
                 execution.decision =

@@ -24,8 +24,8 @@ enum class DeliveryPhase : std::uint8_t {
 class ScheduledJob {
 public:
     // `row` must outlive this object.
-    ScheduledJob(const Content& row, bool lease_expired) noexcept
-        : row_(row), lease_expired_(lease_expired) {}
+    ScheduledJob(const Content& row, bool lease_expired, bool follows = false) noexcept
+        : row_(row), lease_expired_(lease_expired), follows_(follows) {}
     virtual ~ScheduledJob() = default;
     ScheduledJob(const ScheduledJob&) = delete;
     ScheduledJob& operator=(const ScheduledJob&) = delete;
@@ -37,6 +37,8 @@ public:
     }
     // Whether the claim took over an expired lease, which is evidence of a crash.
     [[nodiscard]] bool lease_expired() const noexcept { return lease_expired_; }
+    // Whether it may run only after the previous job of its claim, in the same batch.
+    [[nodiscard]] bool follows() const noexcept { return follows_; }
     // Whether the job's lease or lock is known to be gone.
     [[nodiscard]] virtual bool lost() const noexcept = 0;
 
@@ -48,6 +50,7 @@ private:
 
     const Content& row_;
     bool lease_expired_;
+    bool follows_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order
     std::chrono::steady_clock::time_point start_by_ = std::chrono::steady_clock::time_point::max();

@@ -141,11 +141,11 @@ std::size_t Scheduler::prefetch_target() const noexcept {
 // How many jobs the next claim may ask for.
 std::size_t Scheduler::claim_budget() const noexcept {
     if (jobs_.count(DeliveryPhase::settling) >= max_settling) return 0;
-    if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? 1 : 0;
+    const std::size_t task_size =
+        std::min({next_batch_size_, prefetch_.jobs_that_fit(), terms_.max_claim});
+    if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? task_size : 0;
     const std::size_t supply = jobs_.ready_tasks() + claims_;
-    if (batches() || !prefetches())
-        return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
-                                          : 0;
+    if (batches() || !prefetches()) return supply < startable_tasks() ? task_size : 0;
     // Workers that may not run jobs would otherwise claim each time a single one is pulled.
     if (config_.pulled && supply >= startable_tasks() && supply * 2 >= prefetch_target()) return 0;
 
@@ -300,8 +300,11 @@ std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time 
 
     // Split off jobs that an earlier handler is still running, so that the rest can start now.
     JobList fresh, still_running;
-    for (std::size_t i = 0; i < size; ++i)
-        (jobs_.find_started(jobs[i]->id()) ? still_running : fresh).push_back(jobs[i]);
+    bool waits = false;
+    for (std::size_t i = 0; i < size; ++i) {
+        if (!jobs[i]->follows()) waits = jobs_.find_started(jobs[i]->id()) != nullptr;
+        (waits ? still_running : fresh).push_back(jobs[i]);
+    }
     if (config_.batch_shares_transaction && !fresh.empty()) {
         for (auto& job : still_running) jobs_.add_for_release(std::move(job));
     } else {

@@ -119,6 +119,11 @@ public:
     // Set a savepoint and roll back to it, even after a failed statement. Savepoints do not nest.
     virtual void savepoint() = 0;
     virtual void rollback_to_savepoint() = 0;
+    // On a server, does what savepoint() does, in the round trip of other calls.
+    [[nodiscard]] static Call savepoint_call() {
+        static const Query query("SAVEPOINT rowq_work");
+        return {&query, {}};
+    }
 
     // Prepares a statement without executing it. Throws `schema` if the server rejects it.
     virtual void prepare(const Query& query) = 0;

@@ -119,8 +119,6 @@ constexpr auto all_rules = std::to_array<Rule>({
     {custom_renew, needs, lease, "", "describe a locked_until column"},
     {buckets, needs, postgres, "", "leave it out of the description"},
 
-    {batch_wait, excludes, ordering, "its batches have one job", "remove batch_wait"},
-    {batch_wait, excludes, fair, "each batch holds the jobs of one key", "remove batch_wait"},
     {unordered, excludes, ordering, "they ask for opposite things", "choose one"},
     {by_key, excludes, fifo, "fifo already orders the whole queue", "choose one"},
     {fair, excludes, fifo, "turns would change the queue's order", "use ordered_by_key"},

@@ -94,4 +94,44 @@ Sql union_later_groups(const TableSql& t) {
            " FROM rowq_groups WHERE rowq_group IS NOT NULL";
 }
 
+// With priorities, a search for more due jobs could read all delayed ones. So the places begin with
+// the head's priority and include delayed jobs, the first of which ends the sequence.
+FirstJobs first_jobs(const TableSql& t) {
+    std::vector<std::string> selected, order;
+    for (const auto& column : t.sort_columns()) {
+        order.push_back("rowq_" + std::to_string(order.size() + 1));
+        selected.push_back(column.name + " AS " + order.back());
+    }
+    Sql has_place = may_be_head(t);
+    if (t.table.sorts_by_priority() && t.sorts_by_due_time() && !t.nullable(Role::priority) &&
+        !t.nullable(Role::retry_after)) {
+        const std::string priority = t.column(Role::priority);
+        has_place = conjunction(
+            {may_be_head(t, DueTime::any), priority + " >= (SELECT " + priority + " FROM " +
+                                               t.name + " WHERE " + t.id + " = " + head_id(t) +
+                                               " LIMIT 1)"});
+    }
+    const auto scan = ordered_scan(t);
+    // IS TRUE makes the planner look each job up by its id only.
+    return {
+        "(SELECT " + joined(selected, ", ") + " FROM " + t.hinted(t.claim_index().index) +
+            where({scan.filter, has_place, t.valid_id}) + scan.order_by + " LIMIT " +
+            Parameter::limit + ") AS rowq_places",
+        t.id + " = " + order.back() + " AND (" +
+            conjunction(
+                {in_queue(t), is_claimable(t), group_has_no(t, Leases::active_or_expired),
+                 follows_no_dead_job(t)}) +
+            ") IS TRUE",
+        " ORDER BY " + joined(order, ", ")};
+}
+
+Statement require_finished(const TableSql& t, const Sql& rows) {
+    const Sql unfinished = is_pending(t).empty()
+                               ? Sql()
+                               : "(" + is_pending(t) + " OR " + may_be_leased(t) + ") IS TRUE";
+    return t.statement(
+        "SELECT (SELECT 1 FROM (SELECT 1 UNION ALL SELECT 2) AS rowq_twice, " +
+        conjunction({rows, unfinished}) + ")");
+}
+
 } // namespace rowq::detail::sql

@@ -28,4 +28,16 @@ enum class Leases : std::uint8_t { active, active_or_expired };
 // The recursive term of the CTE rowq_groups, which visits the groups with one index lookup each.
 [[nodiscard]] Sql union_later_groups(const TableSql& t);
 
+// The parts of SequencePlan::first_jobs.
+struct FirstJobs {
+    Sql places;       // a derived table with the sort keys of the group's first jobs
+    Sql is_claimable; // the row is the job of a place, and can be claimed
+    std::string order_by;
+};
+[[nodiscard]] FirstJobs first_jobs(const TableSql& t);
+
+// Fails, by a subquery with too many rows, if one of `rows` is an unfinished job. That rolls back
+// the acks of an ordered batch without another round trip. `rows` ends with a WHERE clause.
+[[nodiscard]] Statement require_finished(const TableSql& t, const Sql& rows);
+
 } // namespace rowq::detail::sql

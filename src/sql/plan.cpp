@@ -40,6 +40,7 @@ struct StatementList {
     }
     void add(Name n, const RecursiveGroupScan& p) { add_all(n, p.from_first, p.after_group); }
     void add(Name n, const PagedGroupScan& p) { add_all(n, p.page, p.last_of_page); }
+    void add(Name n, const SequencePlan& p) { add_all(n, p.setup, p.first_jobs, p.lease); }
     void add(Name n, const LeasePlan& p) {
         add_all(n, p.candidates, p.method, p.groups, p.requeue_expired);
     }
@@ -75,9 +76,9 @@ void replace_listed_texts(
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets] = plan;
+    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets, sequences] = plan;
     StatementList list;
-    list.add("claim", claim);
+    list.add_all("claim", claim, sequences);
     list.add_all("ack", settlement.ack, settlement.batching);
     list.add("retry", settlement.retry);
     list.add("retry_after", settlement.retry_after);

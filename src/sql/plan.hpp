@@ -42,9 +42,18 @@ struct RecursiveGroupScan {
 };
 struct PagedGroupScan {
     Statement page; // examines one page of groups after Parameter::queue; NULL: the first page
-    Statement last_of_page;
+    Statement last_of_page; // selects the last group of that page, unless no page follows
 };
 using GroupScan = std::variant<RecursiveGroupScan, PagedGroupScan>;
+
+// Claims an ordered batch: from each of some FIFO groups, the head and the jobs that follow it.
+struct SequencePlan {
+    std::vector<Statement> setup; // see ClaimQuery; runs for each group
+    // Returns a row for each of the first `limit` jobs of the group Parameter::queue, in order. The
+    // row has no id unless the job is claimable and, on a server, is now locked.
+    Statement first_jobs;
+    std::optional<Statement> lease = {}; // leases the listed jobs
+};
 
 struct LeasePlan {
     // PostgreSQL: one UPDATE .. RETURNING finds, leases and returns the jobs. After a scan of FIFO
@@ -172,7 +181,7 @@ struct SettlementPlan {
     // Acks many leased jobs at once, given a list of ids. Used on all databases except SQLite.
     struct ByList {
         // The first step returns the id and token of each job whose token matched, or one row of
-        // NULLs if all matched.
+        // NULLs if all matched. For ordered batches, the last step fails unless all were acked.
         Steps ack;
         Statement lock_rows; // returns the listed rows that are not locked elsewhere
     };
@@ -209,6 +218,7 @@ struct QueuePlan {
     CustomStatements custom = {};
     std::optional<Statement> due_ids = {};     // set if batches wait to fill; see select_due_ids()
     std::optional<Statement> due_buckets = {}; // set if Table::bucketed(); see select_due_buckets()
+    std::optional<SequencePlan> sequences = {}; // set if Table::has_ordered_batches()
 };
 
 // Finds the partition keys that have due jobs. The statements take no locks.

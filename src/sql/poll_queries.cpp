@@ -32,14 +32,16 @@ InspectionPlan inspection_plan(
 
 // The order only leads the planner to the claim index. It would mislead planners that need hints.
 Statement select_due_ids(const TableSql& t) {
-    const auto scan = ordered_scan(t);
+    const auto scan = t.table.all_groups()
+                          ? OrderedScan{in_subscription(t), " ORDER BY " + t.column(Role::queue)}
+                          : ordered_scan(t);
     const Sql limit = " LIMIT " + Parameter::limit;
     const std::string select = "SELECT " + t.id + " FROM " + t.name;
     Sql due = select + where({scan.filter, is_claimable(t)}) +
               (t.dialect.index_features().hints ? "" : scan.order_by) + limit;
     if (t.table.writes_running())
         due = "SELECT * FROM (" + due + ") AS rowq_due UNION ALL " + select +
-              where({in_queue(t), is_abandoned(t)}) + limit;
+              where({in_subscription(t), is_abandoned(t)}) + limit;
     return t.statement(due, {Output::id});
 }
 

@@ -136,9 +136,9 @@ Sql passes_filter(const TableSql& t) {
 
 Sql is_pending(const TableSql& t) { return is_unfinished_with(t, has_pending_status(t)); }
 
-Sql may_be_head(const TableSql& t) {
+Sql may_be_head(const TableSql& t, DueTime time) {
     if (!t.table.strict_order())
-        return conjunction({has_due_time(t), is_pending(t), is_not_skipped(t)});
+        return conjunction({has_due_time(t, time), is_pending(t), is_not_skipped(t)});
     if (!t.table.dead_head_blocks()) return is_pending(t);
     return conjunction({has_pending_status(t), is_unset(t, Role::processed_at), passes_filter(t)});
 }

@@ -41,7 +41,7 @@ struct OrderedScan {
 [[nodiscard]] Sql is_pending(const TableSql& t);
 // The row has a place in its FIFO group. In strict order that includes delayed and skipped jobs and, if
 // Table::dead_head_blocks(), jobs with a failed_at. For a dead status see follows_no_dead_job().
-[[nodiscard]] Sql may_be_head(const TableSql& t);
+[[nodiscard]] Sql may_be_head(const TableSql& t, DueTime time = DueTime::past_or_null);
 // Like is_pending(), but for the state that a job has while it is leased.
 [[nodiscard]] Sql may_be_leased(const TableSql& t);
 // The row is an unfinished job whose lease has expired.

@@ -79,6 +79,10 @@ public:
         return fifo_order_ == FifoOrder::strict && has_dead_state();
     }
 
+    // Whether one claim may take several jobs of a FIFO group, for a batch handler.
+    [[nodiscard]] bool has_ordered_batches() const noexcept { return fifo_ && batches_; }
+    void use_batches() noexcept { batches_ = true; }
+
     // The declared isolation level, if any.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
     // True if jobs are claimed with row locks at an isolation level above READ COMMITTED.
@@ -279,6 +283,7 @@ private:
     std::string filter_column_;
     std::vector<KeyPart> lock_key_;
     bool fifo_ = false;
+    bool batches_ = false;
     FifoOrder fifo_order_ = FifoOrder::relaxed;
     std::optional<Isolation> isolation_;
     std::array<Value, 4> statuses_; // indexed by Status

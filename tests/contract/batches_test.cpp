@@ -281,24 +281,6 @@ TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
     EXPECT_EQ(count(), 0);
 }
 
-class BatchesInOrder : public Batches {};
-ROWQ_CASES(BatchesInOrder, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
-
-TEST_P(BatchesInOrder, hold_one_row_of_a_fifo_queue) {
-    add_rows(3);
-    Broker broker = this->broker();
-    broker
-        .subscribe(
-            jobs({.fifo = true}), "q",
-            [seen = seen](Texts, Deliveries deliveries) { note(*seen, deliveries); })
-        .poll_interval(often);
-    broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-    EXPECT_EQ(seen->batches, (std::vector<std::vector<std::string>>{{"1"}, {"2"}, {"3"}}));
-}
-
 class BatchesHeldBySessions : public Batches {};
 ROWQ_CASES(BatchesHeldBySessions, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite;

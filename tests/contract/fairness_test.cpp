@@ -426,7 +426,6 @@ TEST_P(FairOnSqlite, unsupported_combinations_are_refused) {
     refuses(tenants(), "chooses the jobs itself", [](Subscription s) {
         s.fair().sql({.claim = "SELECT id FROM jobs"});
     });
-    refuses(tenants(), "remove batch_wait", [](Subscription s) { s.fair().batch_wait(1s); });
     refuses(tenants(), "from 1 to 1000", [](Subscription s) { s.fair({{"a", 0}}); });
 }
 

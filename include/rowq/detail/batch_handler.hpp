@@ -112,6 +112,7 @@ template <class F, class Decode>
             std::vector<T> rows;
             rows.reserve(deliveries.size());
             for (auto& delivery : deliveries) {
+                if (!delivery) continue; // on_decode_error has taken it too
                 try {
                     rows.push_back(decode(Access::state(delivery).content));
                 } catch (const Undecodable& error) {

@@ -7,34 +7,35 @@
 
 namespace rowq::detail::claim {
 
-RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, const Scope& scope, RunCall run)
+RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, const Scope& scope, RunCalls run)
     : cursor_(cursor),
       scope_(scope),
       run_(std::move(run)),
       after_(cursor.position()),
       wrapped_(!after_) {}
 
+// A scan for several groups often reaches the end of its page, so it asks for the next page at once.
 std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
-    for (;;) {
+    const auto* paged = std::get_if<sql::PagedGroupScan>(&cursor_.scan_);
+    std::vector<std::string> groups;
+    while (groups.empty() && !complete_) {
         scanned_after_ = after_;
-        const auto found = run_(cursor_.scan_call(scope_, after_, n));
-        std::vector<std::string> groups;
-        for (const Value& value : found.values) {
+        ClaimCalls calls{cursor_.scan_call(scope_, after_, n)};
+        if (paged != nullptr)
+            calls.push_back(query::bind(paged->last_of_page, cursor_.inputs(scope_, after_, n)));
+        auto results = run_({calls.data(), n > 1 ? calls.size() : 1});
+        for (const Value& value : results.front().values) {
             after_ = as_text(value).value_or("");
             if (seen_.insert(*after_).second) groups.push_back(*after_);
         }
-        if (!groups.empty() || found.rows() > 0) return groups;
-        if (const auto* paged = std::get_if<sql::PagedGroupScan>(&cursor_.scan_)) {
-            const auto last =
-                run_(query::bind(paged->last_of_page, cursor_.inputs(scope_, after_, n)));
-            if (last.rows() > 0) {
-                after_ = as_text(last.at(0, 0)).value_or("");
-                continue;
-            }
-        }
-        if (std::exchange(wrapped_, true)) return {};
-        after_.reset();
+        complete_ = groups.empty() && results.front().rows() > 0;
+        if (complete_ || results.front().rows() == n) break;
+        if (paged != nullptr && n == 1) results = run_({&calls.back(), 1});
+        after_ = paged != nullptr && results.back().rows() > 0 ? as_text(results.back().at(0, 0))
+                                                               : std::nullopt;
+        if (!after_) complete_ = std::exchange(wrapped_, true);
     }
+    return groups;
 }
 
 db::Call RoundRobinCursor::scan_call(const Scope& scope, const Group& after, std::size_t n) const {

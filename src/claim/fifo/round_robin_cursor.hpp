@@ -25,7 +25,7 @@ public:
     // One claim's iteration over all groups, which wraps around once.
     class Pass {
     public:
-        Pass(RoundRobinCursor& cursor, const Scope& scope, RunCall run); // `scope` must outlive it
+        Pass(RoundRobinCursor& cursor, const Scope& scope, RunCalls run); // `scope` must outlive it
 
         // Returns up to `n` groups with a claimable head, or none when the iteration is complete.
         // Except on SQLite, the groups are locked for the transaction in which `run` runs.
@@ -36,16 +36,20 @@ public:
             return scanned_after_;
         }
 
-        // Makes the next claim start after the last group found.
-        void save_position() const { cursor_.move_to(*after_); }
+        // Whether every group has been examined.
+        [[nodiscard]] bool complete() const noexcept { return complete_; }
+
+        // Makes the next claim start after the last group examined.
+        void save_position() const { cursor_.move_to(after_); }
 
     private:
         RoundRobinCursor& cursor_;
         const Scope& scope_;
-        RunCall run_;
+        RunCalls run_;
         std::optional<std::string> scanned_after_;
         std::optional<std::string> after_;
         bool wrapped_; // the search has started or restarted at the first group
+        bool complete_ = false;
         std::set<std::string> seen_;
     };
 

@@ -98,7 +98,8 @@ bool UnclaimableHeads::claim_some(
 
 // Returns the group that the next claim would pick, barring concurrent changes.
 std::optional<std::string> UnclaimableHeads::next_group(const Scope& scope) const {
-    RoundRobinCursor::Pass pass(group_cursor_, scope, query::run_in(queue_.database, limits_));
+    RoundRobinCursor::Pass pass(
+        group_cursor_, scope, [&](auto calls) { return queue_.database.write(calls, limits_); });
     auto groups = pass.next(1);
     return groups.empty() ? std::nullopt : std::optional(std::move(groups.front()));
 }

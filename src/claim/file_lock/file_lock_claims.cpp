@@ -4,7 +4,7 @@
 
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
-#include "claim/fifo/round_robin_cursor.hpp"
+#include "claim/fifo/sequences.hpp"
 #include "claim/in_flight_locks.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
@@ -46,6 +46,8 @@ public:
     FileLockClaim(Content&& c, const Queue& queue, TrackedLock h)
         : DetachedClaim(std::move(c), queue), lock(std::move(h)) {}
     TrackedLock lock;
+    std::shared_ptr<TrackedLock>
+        group; // in a sequence, whose jobs all keep the lock of their group
 };
 
 struct LockedCandidate {
@@ -84,6 +86,9 @@ private:
     void claim_from(
         SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
         ClaimResult& claimed);
+    [[nodiscard]] ClaimResult claim_jobs(const ClaimRequest& request);
+    [[nodiscard]] std::size_t extend(
+        FileLockClaim& head, const Scope& scope, std::size_t n, ClaimResult& claimed);
     void claim_heads(const ClaimRequest& request, ClaimResult& claimed);
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
     [[nodiscard]] std::uint64_t row_number_of(const ClaimedRow& candidate) const;
@@ -120,6 +125,48 @@ private:
 };
 
 ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
+    auto claimed = claim_jobs(request);
+    if (!queue_.plan.sequences) return claimed;
+    auto heads = std::exchange(claimed.rows, {});
+    OrderedBatch batch;
+    batch.full = !heads.empty();
+    for (std::size_t i = 0; i < heads.size(); ++i) {
+        const auto share = (request.limit - claimed.rows.size()) / (heads.size() - i);
+        auto& head = static_cast<FileLockClaim&>(*heads[i]);
+        claimed.rows.push_back(std::move(heads[i]));
+        batch.lengths.push_back(share > 1 ? extend(head, request.scope, share, claimed) : 1);
+    }
+    return batch.linked(std::move(claimed));
+}
+
+// Appends the jobs that follow `head`, and returns the length of their sequence, at most `n`.
+std::size_t FileLockClaims::extend(
+    FileLockClaim& head, const Scope& scope, std::size_t n, ClaimResult& claimed) {
+    auto inputs = queue_.inputs(scope);
+    inputs.queue = head.content.partition_key.value_or(head.content.queue);
+    inputs.limit = static_cast<std::int64_t>(n);
+    const auto call = query::bind(queue_.plan.sequences->first_jobs, inputs);
+    std::map<Id, db::FileLock> locks;
+    for (const auto& row : read_sequence(queue_, read_(call))) {
+        if (row.content.id == head.content.id) continue;
+        if (auto lock = queue_.database.file_locks()->try_lock(row_number_of(row)))
+            locks.emplace(row.content.id, std::move(*lock));
+    }
+    auto rows = read_sequence(queue_, read_(call));
+    if (rows.empty() || rows.front().content.id != head.content.id) return 1;
+    head.group = std::make_shared<TrackedLock>(std::move(head.lock));
+    std::size_t length = 1;
+    for (; length < rows.size() && locks.contains(rows[length].content.id); ++length) {
+        TrackedLock lock{{}, std::move(locks.at(rows[length].content.id))};
+        auto job = std::make_unique<FileLockClaim>(
+            std::move(rows[length].content), queue_, std::move(lock));
+        job->group = head.group;
+        claimed.rows.push_back(std::move(job));
+    }
+    return length;
+}
+
+ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
     const auto& stop = request.stop;
     if (group_cursor_) {
         ClaimResult claimed;
@@ -177,7 +224,8 @@ void FileLockClaims::claim_from(
 // The table does not show which jobs are in flight, so busy groups are detected by their locks.
 void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claimed) {
     const auto& [n, stop, threshold, scope] = request;
-    RoundRobinCursor::Pass pass(*group_cursor_, scope, read_);
+    RoundRobinCursor::Pass pass(
+        *group_cursor_, scope, [&](auto calls) { return queue_.database.read(calls); });
     while (claimed.rows.size() < n && !stop.stop_requested()) {
         const auto groups = pass.next(n - claimed.rows.size());
         if (groups.empty()) return;

@@ -5,6 +5,7 @@
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
+#include "claim/fifo/sequences.hpp"
 #include "claim/fifo/unclaimable_heads.hpp"
 #include "claim/lease/lease_set.hpp"
 #include "claim/settle/group_commit_settler.hpp"
@@ -105,6 +106,7 @@ private:
         Inputs inputs;
         Rows& rows;
         RunCall run = query::run_in(transaction);
+        RunCalls run_all = [this](auto calls) { return transaction.run(calls); };
     };
 
     using ShareOf = std::map<Id, std::size_t>; // the index of each job's share
@@ -135,6 +137,7 @@ private:
         const Plan::SelectUpdate& method, ClaimTransaction& tx, const RoundRobinCursor::Pass& pass,
         const std::vector<std::string>& groups) const;
     void write_leases(const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const;
+    [[nodiscard]] std::optional<ClaimResult> claim_ordered_batch(const ClaimRequest& request);
     void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
     void release_unread(const Rows& rows) noexcept;
     [[nodiscard]] std::string id_list(const Rows& rows) const;
@@ -325,12 +328,12 @@ void LeaseClaims::lease_shares(
 // Skips any that turn out to be unavailable.
 void LeaseClaims::lease_heads(
     const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, [&](const db::Call& group_scan) {
-        ClaimCalls calls{group_scan};
+    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, [&](auto group_scan) {
+        ClaimCalls calls{group_scan.front()};
         append_claim(calls, method.claim, tx.inputs);
         auto results = tx.transaction.run(calls);
         append_leased(tx.rows, method.claim, results, tx.inputs.now);
-        return std::move(results.front());
+        return results;
     });
     while (tx.rows.size() < n && !pass.next(n - tx.rows.size()).empty()) pass.save_position();
     static_cast<void>(tx.transaction.finish({}));
@@ -338,7 +341,7 @@ void LeaseClaims::lease_heads(
 
 void LeaseClaims::lease_heads(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, tx.run);
+    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, tx.run_all);
     while (tx.rows.size() < n) {
         const auto groups = pass.next(n - tx.rows.size());
         if (groups.empty()) break;
@@ -478,11 +481,48 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
     return to_jobs(std::move(rows), false);
 }
 
+// Returns nothing if the database rejects or ignores the lease of a job. The caller then claims only
+// heads, which finds the job at fault.
+std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& request) {
+    const Scope scope = sparing_own_leases(request.scope);
+    const auto position = group_cursor_ ? group_cursor_->position() : std::nullopt;
+    OrderedBatch batch;
+    const auto work = [&](db::Transaction& transaction) {
+        batch = lock_ordered_batch(queue_, group_cursor_, scope, request.limit, [&](auto calls) {
+            return transaction.run(calls);
+        });
+        if (batch.rows.empty()) return transaction.finish({});
+        auto inputs = queue_.inputs(scope);
+        inputs.expiry = queue_.lease_expiry(inputs.now);
+        inputs.ids = id_list(batch.rows);
+        for (auto& row : batch.rows) row.token = inputs.expiry;
+        return transaction.finish(
+            ClaimCalls{query::bind(queue_.plan.sequences->lease.value(), inputs)});
+    };
+    try {
+        const auto leased = queue_.gate->run([&] {
+            return db::retry_on_conflict(
+                queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
+        });
+        if (batch.rows.empty() || leased.front().affected == std::ssize(batch.rows))
+            return batch.linked(to_jobs(std::move(batch.rows), false));
+        release_unread(batch.rows);
+    } catch (const Error& error) {
+        if (!is_rejected_update(queue_, error)) throw;
+    }
+    if (group_cursor_) group_cursor_->move_to(position); // so that no group loses its turn
+    return std::nullopt;
+}
+
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     recover_expired_jobs(request.scope);
     std::size_t n = request.limit;
+    if (queue_.plan.sequences) {
+        if (auto batch = claim_ordered_batch(request)) return std::move(*batch);
+        if (!group_cursor_) n = 1;
+    }
     if (unclaimable_heads_) {
         const Scope scope = sparing_own_leases(request.scope);
         auto rows = queue_.gate->run([&] {

@@ -52,14 +52,14 @@ SharedSession& session_of(const FinishedJob& finished) {
 }
 
 // Runs the effects of the jobs that have no error.
-db::RunResult run_batch_effects(
+void run_batch_effects(
     db::Connection& session, std::span<const FinishedJob> rows,
     std::span<const std::optional<Error>> errors, LockWaitWarning& warning) {
     std::vector<db::Call> calls;
     for (std::size_t i = 0; i < rows.size(); ++i) {
         if (!errors[i]) calls = effect_calls(rows[i].settlement.effects, std::move(calls));
     }
-    return calls.empty() ? db::RunResult() : session.try_run({calls, {.lock_wait = &warning}});
+    if (!calls.empty()) static_cast<void>(session.run(calls, {.lock_wait = &warning}));
 }
 
 class RowLockBatches final : public Claims {
@@ -89,7 +89,7 @@ private:
         std::span<const FinishedJob> rows, std::vector<std::size_t>& first) const;
     void settle(
         db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
-        LockWaitWarning& warning);
+        LockWaitWarning& warning, bool is_part = false);
     [[nodiscard]] std::optional<Error> check(
         db::Connection& session, const FinishedJob& row, const db::Result& changed) const;
 
@@ -106,9 +106,14 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
     session->handler_takes_tx = queue_.handler_takes_tx;
     session->connection = WatchedSession(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
-    auto rows = locks_.lock(*session->connection, request.scope, request.limit).rows;
+    OrderedBatch batch;
+    if (queue_.plan.sequences)
+        batch = locks_.lock_in_order(*session->connection, request.scope, request.limit);
+    auto rows = queue_.plan.sequences
+                    ? RowLocks::Rows(std::move(batch.rows))
+                    : locks_.lock(*session->connection, request.scope, request.limit).rows;
+    if (!queue_.plan.sequences) batch.full = rows.size() >= request.limit;
     ClaimResult claimed;
-    claimed.full = rows.size() >= request.limit;
     std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;
     for (auto& row : rows) {
         claimed.rows.push_back(std::make_unique<BatchClaim>(std::move(row.content), session));
@@ -120,7 +125,7 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
             for (const auto& [id, signal] : signals) signal->raise_lost();
             for (const auto& [id, signal] : signals) report(id);
         });
-    return claimed;
+    return batch.linked(std::move(claimed));
 }
 
 // Releasing an unstarted job leaves the transaction open for the rest of its batch.
@@ -188,8 +193,7 @@ void RowLockBatches::settle_with_writes(
         if (first[i] < first[i + 1]) errors[i] = check(session, batch[i], results[first[i]]);
         if (errors[i]) throw Error(*errors[i]);
     }
-    if (const auto ran = run_batch_effects(session, batch, errors, warning); ran.error)
-        throw Error(*ran.error);
+    run_batch_effects(session, batch, errors, warning);
 }
 
 // Fills `first` with the index of each row's first call, followed by the number of calls.
@@ -206,25 +210,38 @@ std::vector<db::Call> RowLockBatches::calls_of(
 }
 
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
-// the error return to the queue.
+// the error, and those behind them in a sequence, return to the queue.
 void RowLockBatches::settle(
     db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
-    LockWaitWarning& warning) {
+    LockWaitWarning& warning, bool is_part) {
     std::vector<std::size_t> first;
     auto calls = calls_of(rows, first);
     if (calls.empty()) return;
     if (check_constraints_) calls.push_back(query::bind(*check_constraints_, {}));
-    session.savepoint();
-    auto settled = session.try_run({calls, {.lock_wait = &warning}});
+    // A part must be sure of its savepoint, or its rollback would undo the part before it.
+    if (is_part)
+        session.savepoint();
+    else
+        calls.insert(calls.begin(), db::Connection::savepoint_call());
+    const bool in_turn = are_in_turn(rows);
+    const auto settled = db::capture_error([&] {
+        if (!in_turn) throw out_of_turn_error();
+        auto results = session.run(calls, {.lock_wait = &warning});
+        for (std::size_t i = 0; i < rows.size(); ++i) {
+            if (first[i] == first[i + 1]) continue;
+            errors[i] = check(session, rows[i], results[first[i] + (is_part ? 0 : 1)]);
+            if (errors[i] && rows.size() > 1 && acks_in_order(rows[i])) throw out_of_turn_error();
+        }
+        run_batch_effects(session, rows, errors, warning);
+        return results;
+    });
     if (!settled.error) {
         for (std::size_t i = 0; i < rows.size(); ++i) {
-            if (first[i] < first[i + 1])
-                errors[i] = check(session, rows[i], settled.results[first[i]]);
+            if (!errors[i] && acks_in_order(rows[i])) ++rows[i].held->sequence->acked;
         }
-        settled = run_batch_effects(session, rows, errors, warning);
-        if (!settled.error) return;
+        return;
     }
-    if (db::capture_error([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
+    if (in_turn && failure_of([&] { session.rollback_to_savepoint(); }))
         throw Error(*settled.error); // the error aborted the whole transaction
     if (rows.size() == 1) {
         errors[0] = settlement_error(
@@ -232,8 +249,8 @@ void RowLockBatches::settle(
         return;
     }
     const std::size_t half = rows.size() / 2;
-    settle(session, rows.first(half), errors.first(half), warning);
-    settle(session, rows.subspan(half), errors.subspan(half), warning);
+    settle(session, rows.first(half), errors.first(half), warning, true);
+    settle(session, rows.subspan(half), errors.subspan(half), warning, true);
 }
 
 std::optional<Error> RowLockBatches::check(

@@ -52,6 +52,16 @@ RowLocks::Locked RowLocks::lock(
     }
 }
 
+OrderedBatch RowLocks::lock_in_order(db::Connection& session, const Scope& scope, std::size_t n) {
+    const auto try_lock = [&] {
+        if (session.in_transaction()) session.rollback();
+        db::Transaction transaction(session, {.begin = true, .limits = queue_.limits()});
+        return lock_ordered_batch(
+            queue_, group_cursor_, scope, n, [&](auto calls) { return transaction.run(calls); });
+    };
+    return db::retry_on_conflict(queue_.database, [&] { return db::retry_on_moved_row(try_lock); });
+}
+
 // Above READ COMMITTED, a transaction that scans the queue conflicts with other workers or waits
 // for their locks. So a short transaction finds the row, and a second one locks only that row.
 db::Results RowLocks::find_then_lock(db::Connection& session, const Scan& scan) {
@@ -78,9 +88,9 @@ db::Results RowLocks::lock_by_id(
 // For subscriptions to all FIFO groups: finds a group with a claimable head, then runs the
 // single-group claim on it.
 db::Results RowLocks::lock_group_then_head(db::Connection& session, const Scope& scope) {
-    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](const db::Call& call) {
+    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](auto calls) {
         const db::Frame frame{.begin = !session.in_transaction(), .limits = queue_.limits()};
-        return std::move(session.run(std::span(&call, 1), frame).front());
+        return session.run(calls, frame);
     });
     for (;;) {
         const auto groups = pass.next(1);
@@ -101,9 +111,9 @@ db::Results RowLocks::lock_group_then_head(db::Connection& session, const Scope&
 db::Results RowLocks::lock_group_with_head(db::Connection& session, const Scope& scope) {
     WokenGroups::FullScan full_scan(woken_);
     db::Results results;
-    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](const db::Call& group_scan) {
-        scan_and_claim(session, scope, group_scan, results);
-        return results.front();
+    RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](auto group_scan) {
+        scan_and_claim(session, scope, group_scan.front(), results);
+        return db::Results{results.front()};
     });
     for (;;) {
         const bool found = !pass.next(1).empty();

@@ -1,7 +1,7 @@
 // Finds due rows and locks them in a session's transaction.
 #pragma once
 
-#include "claim/fifo/round_robin_cursor.hpp"
+#include "claim/fifo/sequences.hpp"
 #include "claim/fifo/woken_groups.hpp"
 #include "claim/queue.hpp"
 #include "claim/shared_claim_cursor.hpp"
@@ -37,6 +37,10 @@ public:
     [[nodiscard]] Locked lock(
         db::Connection& session, const Scope& scope, std::size_t n = 1,
         bool in_transaction = false);
+
+    // Like lock(), if Table::has_ordered_batches().
+    [[nodiscard]] OrderedBatch lock_in_order(
+        db::Connection& session, const Scope& scope, std::size_t n);
 
     // The separate steps of lock(), for a claim that shares a round trip with a settlement.
     [[nodiscard]] Scan begin(const Scope& scope) { return cursor_.begin(scope); }

@@ -3,6 +3,7 @@
 
 #include "base/backoff.hpp"
 #include "claim/custom_statements.hpp"
+#include "claim/fifo/sequences.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/two_phase_commit.hpp"
 
@@ -28,13 +29,6 @@ constexpr int max_lock_timeouts = 3; // per table and pass; beyond it, outcomes 
 // Maximum retry delay for rows that stay locked. Retries back off because each costs a query.
 constexpr auto max_blocked_delay = 500ms;
 
-// Reports the result of a settlement. Releases the claim first, because the owner may immediately
-// try to claim the next job with the same key.
-void report_result(FinishedJob& item, const std::exception_ptr& failure) noexcept {
-    item.held.reset();
-    item.owner->settled(failure);
-}
-
 bool is_unreachable(const Error& error) {
     return error.connection_lost() || error.retryable() || error.code() == ErrorCode::connect;
 }
@@ -51,6 +45,14 @@ Error current_error() {
 }
 
 } // namespace
+
+// Releases the claim first, because the owner may immediately try to claim the next job with the
+// same key.
+void Settler::report_result(Item& item, const std::exception_ptr& failure) noexcept {
+    if (!failure && acks_in_order(item)) item.held->sequence->acked = item.held->place + 1;
+    item.held.reset();
+    item.owner->settled(failure ? failure : item.out_of_turn);
+}
 
 void Settler::SettleQueue::enqueue(Submission outcome) {
     Item item{std::move(outcome.finished), this, std::move(outcome.tokens), outcome.lease};
@@ -261,6 +263,7 @@ void Settler::settle_one_by_one(std::span<Item> items, Round& round) {
 // Commits `items` in one transaction. Returns nothing if each was finished or scheduled for a
 // retry. Otherwise returns the database's error, and the caller must find the item that caused it.
 std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
+    if (!are_in_turn(items)) return out_of_turn_error();
     std::vector<bool> committed;
     try {
         prepare_leases(items);
@@ -296,9 +299,18 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
     const auto calls = batch.calls();
     auto limits = items.front().source->queue_.limits();
     limits.lock = settlement_lock_timeout;
-    if (std::ranges::any_of(items, [](const Item& one) { return !one.settlement.effects.empty(); }))
+    // On a server, the statements themselves fail if an ack of a sequence misses its row.
+    const auto needs_results = [&](const Item& one) {
+        return !one.settlement.effects.empty() ||
+               (database_.pool() == nullptr && acks_in_order(one));
+    };
+    if (std::ranges::any_of(items, needs_results))
         return commit_with_effects(items, limits, [&](db::Transaction& transaction) {
-            return batch.changed(transaction.run(calls));
+            auto changed = batch.changed(transaction.run(calls));
+            for (std::size_t i = 0; i < items.size(); ++i) {
+                if (!changed[i] && acks_in_order(items[i])) throw out_of_turn_error();
+            }
+            return changed;
         });
     return batch.changed(
         db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
@@ -355,6 +367,14 @@ std::vector<bool> Settler::commit_with_effects(
 void Settler::settle_alone(Item& item, Round& round) {
     if (out_of_lock_waits(*item.source, round)) return postpone({&item, 1}, round);
     const auto& queue = item.source->queue_;
+    if (const auto& sequence = item.held->sequence; acks_in_order(item)) {
+        const std::size_t turn = sequence->acked;
+        if (turn < item.held->place && !sequence->unacked[turn]) return postpone({&item, 1}, round);
+        if (turn < item.held->place) {
+            item.settlement = {.kind = Outcome::Kind::retry, .unstarted = true};
+            item.out_of_turn = std::make_exception_ptr(out_of_turn_error());
+        }
+    }
     item.tried_at = std::chrono::steady_clock::now();
     try {
         prepare_leases({&item, 1});

@@ -102,6 +102,7 @@ private:
         std::optional<Time> warn_at = {}; // set when first blocked; max() after the warning
         // The error of the last try, if that was a lock timeout.
         std::shared_ptr<const Error> locked = {};
+        std::exception_ptr out_of_turn = {}; // set if its ack was replaced by a release
     };
     using Items = std::vector<Item>;
 
@@ -117,6 +118,7 @@ private:
         std::jthread thread;
     };
 
+    static void report_result(Item& item, const std::exception_ptr& failure) noexcept;
     void start(Lane& lane);
     void run(Lane& lane);
     [[nodiscard]] bool start_slow_lane() noexcept;

@@ -415,8 +415,7 @@ void MysqlConnection::rollback() noexcept {
 
 void MysqlConnection::savepoint() {
     // Use run(), because it restores the default lock timeouts for the handler's statements.
-    static const Query query("SAVEPOINT rowq_work");
-    run(std::array{Call{&query, {}}}, {});
+    run(std::array{savepoint_call()}, {});
 }
 
 void MysqlConnection::rollback_to_savepoint() {

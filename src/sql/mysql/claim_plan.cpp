@@ -240,8 +240,16 @@ GroupScan group_scan(const TableSql& t) {
         group, group_page(t) + where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " +
                    Parameter::limit);
     page.takes_named_locks = true;
+    const std::string name = t.column(Role::queue);
+    const Sql last =
+        "(SELECT " + name + " FROM " + t.hinted(t.claim_index().index) +
+        where({in_subscription_queue(t), t.claim_index().skips_finished ? is_pending(t) : Sql()}) +
+        " ORDER BY " + name + " DESC LIMIT 1)";
     return PagedGroupScan{
-        page, t.select(group, group_page(t) + " ORDER BY rowq_group DESC LIMIT 1")};
+        page, t.select(
+                  group, "(SELECT rowq_group FROM " + group_page(t) +
+                             " ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < " +
+                             last)};
 }
 
 Sql where_listed(const TableSql& t) {
@@ -254,12 +262,16 @@ Statement select_tokens(const TableSql& t, const Sql& clauses) {
         rows_by_id(t) + clauses);
 }
 
+Statement lease_listed(const TableSql& t) {
+    return t.statement("UPDATE " + rows_by_id(t) + " SET " + t.set_lease() + where_listed(t));
+}
+
 LeasePlan lease_plan(const TableSql& t) {
     const Sql listed = where_listed(t);
     const Sql update = "UPDATE " + rows_by_id(t) + " SET ";
     const Sql expiry = t.column(Role::locked_until) + " = " + t.lease_time(Parameter::expiry);
     const LeasePlan::SelectUpdateRead method{
-        {claim_setup(t), t.statement(update + t.set_lease() + listed)},
+        {claim_setup(t), lease_listed(t)},
         t.select(t.job_columns(true), rows_by_id(t) + listed + " AND " + expiry),
         lock_heads(t)};
     const LeasePlan::LockThenRenew renewal{
@@ -283,9 +295,23 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const Sql ack = t.table.keeps_done_jobs()
                         ? "UPDATE " + rows_by_id(t) + " SET " + set_finished(t, Status::done)
                         : "DELETE " + t.name + " FROM " + rows_by_id(t);
-    return {
+    SettlementPlan::ByList plan{
         .ack = {select_tokens(t, held + " FOR UPDATE"), t.statement(ack + held)},
         .lock_rows = select_tokens(t, where_listed(t) + skip_locked)};
+    if (t.table.has_ordered_batches())
+        plan.ack.push_back(require_finished(t, rows_by_id(t) + where_listed(t)));
+    return plan;
+}
+
+SequencePlan sequence_plan(const TableSql& t) {
+    const auto first = first_jobs(t);
+    SequencePlan plan{
+        claim_setup(t), t.select(
+                            t.job_columns(), first.places + " LEFT JOIN " + rows_by_id(t) + " ON " +
+                                                 conjunction({first.is_claimable, holds_group(t)}) +
+                                                 first.order_by + skip_locked)};
+    if (t.uses(ClaimStrategy::lease)) plan.lease = lease_listed(t);
+    return plan;
 }
 
 ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
@@ -326,6 +352,7 @@ QueuePlan mysql_plan(const TableSql& t, bool row_lock_cursor) {
         mysql::claim_plan(t, row_lock_cursor), settlement_plan(t),
         inspection_plan(t, mysql::due_queues(t))};
     if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = mysql::settle_by_list(t);
+    if (t.table.has_ordered_batches()) plan.sequences = mysql::sequence_plan(t);
     return plan;
 }
 

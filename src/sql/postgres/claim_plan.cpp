@@ -236,9 +236,12 @@ QueuePlan postgres_plan(TableSql t) {
             {"(SELECT 1 FROM " + t.name + " AS rowq_same WHERE " + t.id + " = " + t.name + "." +
                  t.id + ")",
              Output::seen});
-    return {
+    QueuePlan plan{
         postgres::claim_plan(t), postgres_settlement_plan(t),
         inspection_plan(t, select_due_queues(t, queues), row_columns)};
+    if (t.table.has_ordered_batches())
+        plan.sequences = postgres_sequence_plan(t, t.lock_or_skip(postgres::change_by_claim(t)));
+    return plan;
 }
 
 } // namespace rowq::detail::sql

@@ -5,6 +5,7 @@
 
 #include "sql/fifo.hpp"
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/partitions.hpp"
 #include "sql/postgres/settle_and_renew.hpp"
 #include "sql/settlement.hpp"
 
@@ -76,6 +77,27 @@ GroupScan postgres_group_scan(const TableSql& t) {
 
 Statement postgres_check_group(const TableSql& t) {
     return lock_free_groups(t, first_group(t, " = " + Parameter::queue));
+}
+
+SequencePlan postgres_sequence_plan(const TableSql& t, const Sql& locking) {
+    const auto first = first_jobs(t);
+    const auto columns = t.job_columns();
+    const bool scans = t.table.all_groups();
+    SequencePlan plan{
+        postgres_fifo_setup(t),
+        t.statement(
+            "SELECT rowq_job.* FROM " + first.places + " LEFT JOIN LATERAL (SELECT " +
+                expressions(columns) + " FROM " + t.name +
+                where({first.is_claimable, scans ? "" : group_is_locked}) + " LIMIT 1" + locking +
+                ") AS rowq_job ON true" + first.order_by,
+            outputs(columns))};
+    if (!t.uses(ClaimStrategy::lease)) return plan;
+    if (scans) plan.setup = {postgres_update_expired(t, clear_lease(t), has_expired_lease(t))};
+    plan.lease = t.statement(
+        "UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
+        postgres_lookup_list("unnest(" + postgres_id_list(t) + ") AS rowq_asked(rowq_id)") +
+        where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}));
+    return plan;
 }
 
 } // namespace rowq::detail::sql

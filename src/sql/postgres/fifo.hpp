@@ -14,4 +14,6 @@ namespace rowq::detail::sql {
 [[nodiscard]] GroupScan postgres_group_scan(const TableSql& t);
 [[nodiscard]] Statement postgres_check_group(const TableSql& t);
 
+[[nodiscard]] SequencePlan postgres_sequence_plan(const TableSql& t, const Sql& locking);
+
 } // namespace rowq::detail::sql

@@ -1,5 +1,6 @@
 #include "sql/postgres/settle_and_renew.hpp"
 
+#include "sql/fifo.hpp"
 #include "sql/postgres/lists.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
@@ -54,7 +55,12 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const auto effect = t.table.keeps_done_jobs()
                             ? t.update_of({Role::status, Role::processed_at, Role::locked_until})
                             : RowChange::removes_key;
-    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + t.lock_or_skip(effect))};
+    SettlementPlan::ByList plan{
+        {t.statement(ack, outputs(lease))}, t.select(lease, listed + t.lock_or_skip(effect))};
+    if (t.table.has_ordered_batches())
+        plan.ack.push_back(
+            require_finished(t, t.name + ", " + listed_leases(t) + " WHERE " + has_listed_id(t)));
+    return plan;
 }
 
 // If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot

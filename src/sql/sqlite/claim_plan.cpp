@@ -142,12 +142,25 @@ Statement renew(const TableSql& t) {
         {Output::id, Output::token});
 }
 
+std::vector<Statement> claim_setup(const TableSql& t) {
+    if (!t.table.fifo() || !t.uses(ClaimStrategy::lease)) return {};
+    return {
+        t.statement("UPDATE " + t.name + " SET " + clear_lease(t) + where({has_expired_lease(t)}))};
+}
+
+SequencePlan sequence_plan(const TableSql& t) {
+    const auto first = first_jobs(t);
+    SequencePlan plan{
+        claim_setup(t), t.select(
+                            t.job_columns(), first.places + " LEFT JOIN " + t.name + " ON " +
+                                                 first.is_claimable + first.order_by)};
+    if (t.uses(ClaimStrategy::lease)) plan.lease = update_listed(t, t.set_lease());
+    return plan;
+}
+
 ClaimPlan claim_plan(const TableSql& t) {
     if (t.uses(ClaimStrategy::lease)) {
-        LeasePlan::SelectUpdate method{{}, update_listed(t, t.set_lease())};
-        if (t.table.fifo())
-            method.setup.push_back(t.statement(
-                "UPDATE " + t.name + " SET " + clear_lease(t) + where({has_expired_lease(t)})));
+        const LeasePlan::SelectUpdate method{claim_setup(t), update_listed(t, t.set_lease())};
         LeasePlan plan{method, candidates(t), group_scan(t), LeasePlan::RenewReturning{renew(t)}};
         if (t.table.writes_running())
             plan.requeue_expired = t.statement(
@@ -180,7 +193,9 @@ QueuePlan sqlite_plan(TableSql t) {
             "SELECT count(*) OVER (), " + Sql(has_rowid ? "rowid" : "NULL") + " FROM " + t.name +
             where({in_subscription(t), invalid}) + " LIMIT 5");
     }
-    return {sqlite::claim_plan(t), settlement_plan(t), std::move(inspection)};
+    QueuePlan plan{sqlite::claim_plan(t), settlement_plan(t), std::move(inspection)};
+    if (t.table.has_ordered_batches()) plan.sequences = sqlite::sequence_plan(t);
+    return plan;
 }
 
 } // namespace rowq::detail::sql

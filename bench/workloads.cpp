@@ -88,7 +88,22 @@ std::vector<Workload> all_workloads() {
          key_limits,
          "1,000 keys, each with a concurrency limit of 5 or a rate of 100/s. Neither is reached.",
          all_servers(),
-         {lease, row_lock}}};
+         {lease, row_lock}},
+        {"F8",
+         ordered_batches,
+         "One key in strict order, batch(100) and an empty handler.",
+         all_servers(),
+         {lease, row_lock}},
+        {"F9",
+         claims_behind_finished_jobs,
+         "A snapshot keeps finished jobs in the index, and 3 jobs/s arrive. The figure is the median number of index entries that a claim reads.",
+         {Server::postgres},
+         {lease, row_lock, advisory}},
+        {"F10",
+         claims_behind_held_keys,
+         "8 workers, an empty handler, and 100,000 jobs that wait behind two held keys.",
+         all_servers(),
+         {advisory}}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

@@ -33,4 +33,8 @@ void fair_keys_beside_delayed_ones(const WorkloadCase& run); // F2, features.cpp
 void queue_limits(const WorkloadCase& run);                  // F3, features.cpp
 void key_limits(const WorkloadCase& run);                    // F4, features.cpp
 
+void ordered_batches(const WorkloadCase& run);             // F8, claim_costs.cpp
+void claims_behind_finished_jobs(const WorkloadCase& run); // F9, claim_costs.cpp
+void claims_behind_held_keys(const WorkloadCase& run);     // F10, claim_costs.cpp
+
 } // namespace rowq::bench

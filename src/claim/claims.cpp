@@ -1,17 +1,32 @@
 // Selects the Claims implementation for a queue's claim strategy and database.
 #include "claim/claims.hpp"
 
-#include "claim/advisory/advisory_claims.hpp"
-#include "claim/file_lock/file_lock_claims.hpp"
-#include "claim/lease/lease_claims.hpp"
-#include "claim/row_lock/batch_claims.hpp"
-#include "claim/row_lock/row_lock_claims.hpp"
-
 #include <rowq/error.hpp>
 
 #include <utility>
 
 namespace rowq::detail::claim {
+
+namespace {
+
+ClaimCursor::Use cursor_use(const sql::ClaimPlan& plan) {
+    using Use = ClaimCursor::Use;
+    const auto of = [](const auto& scan) { return scan.after_cursor ? Use::if_busy : Use::never; };
+    if (const auto* lease = std::get_if<sql::LeasePlan>(&plan))
+        return lease->candidates ? of(*lease->candidates) : Use::never;
+    if (const auto* rows = std::get_if<sql::RowLockPlan>(&plan)) return of(rows->claim);
+    if (const auto* files = std::get_if<sql::FileLockPlan>(&plan)) return of(files->candidates);
+    const auto& keys = std::get<sql::AdvisoryPlan>(plan);
+    const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&keys.method);
+    return method != nullptr && method->claim_after ? Use::if_slow : of(keys.claim);
+}
+
+} // namespace
+
+Claims::Claims(const ClaimContext& context)
+    : queue_(context.queue),
+      callbacks_(context.callbacks),
+      cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due) {}
 
 std::optional<ClaimResult> Claims::settle_and_claim(FinishedJob finished, const ClaimRequest&) {
     settle(std::move(finished), true);
@@ -44,18 +59,12 @@ ClaimResult Claims::claim_keys(const ClaimRequest& request, std::span<KeyShare> 
     return all;
 }
 
-std::unique_ptr<Claims> make_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Settler& settler,
-    const runtime::Runtime& runtime, ClaimCallbacks callbacks) {
-    const auto& plan = queue.plan.claim;
-    if (const auto* lease = std::get_if<sql::LeasePlan>(&plan))
-        return lease_claims(queue, *lease, settler, runtime, std::move(callbacks));
-    if (const auto* advisory = std::get_if<sql::AdvisoryPlan>(&plan))
-        return advisory_claims(queue, *advisory, monitor, std::move(callbacks));
-    if (const auto* file_lock = std::get_if<sql::FileLockPlan>(&plan))
-        return file_lock_claims(queue, *file_lock, settler, callbacks);
-    const auto make = queue.batch > 1 ? row_lock_batches : row_lock_claims;
-    return make(queue, std::get<sql::RowLockPlan>(plan), monitor, std::move(callbacks));
+std::unique_ptr<Claims> make_claims(const ClaimContext& context) {
+    const auto& plan = context.queue.plan.claim;
+    if (std::holds_alternative<sql::LeasePlan>(plan)) return lease_claims(context);
+    if (std::holds_alternative<sql::AdvisoryPlan>(plan)) return advisory_claims(context);
+    if (std::holds_alternative<sql::FileLockPlan>(plan)) return file_lock_claims(context);
+    return context.queue.batch > 1 ? row_lock_batches(context) : row_lock_claims(context);
 }
 
 } // namespace rowq::detail::claim

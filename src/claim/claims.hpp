@@ -2,7 +2,9 @@
 #pragma once
 
 #include "claim/cancellation.hpp"
+#include "claim/claim_cursor.hpp"
 #include "claim/disconnect_monitor.hpp"
+#include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/queue.hpp"
 #include "claim/settle/effects.hpp"
 #include "db/handler_transaction.hpp"
@@ -88,7 +90,7 @@ struct ClaimResult {
     bool full = false;                                // more jobs may be due, so claim again
     bool whole_queue = true; // false: only the FIFO groups passed to wake() were searched
     bool blocked = false;    // jobs were skipped for locks that our in-flight jobs may hold
-    // Set if the head of the queue was not searched: claim again by this time.
+    // Set if due jobs were held back: claim again by this time.
     std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
 };
 
@@ -119,9 +121,32 @@ struct FinishedJob {
     std::shared_ptr<SettlementListener> owner;
 };
 
+// Callbacks through which a claim strategy reports events to its subscription.
+struct ClaimCallbacks {
+    std::function<void(std::size_t)> renewed;
+    std::function<void(const Id&)> lost;
+    // A lease expired before it could be renewed, so other workers may claim the job.
+    std::function<void(const Id&)> ended;
+    ErrorCallback error;
+    std::function<void(const Id&, std::string_view)> warning = {};
+    std::function<void()> due = {}; // a job is due that the last claim has not looked at
+};
+
+class Settler;
+
+// What a claim strategy works with. All that it refers to must outlive the strategy.
+struct ClaimContext {
+    const Queue& queue;
+    DisconnectMonitor& monitor;
+    Settler& settler;
+    const runtime::Runtime& runtime;
+    ClaimCallbacks callbacks = {};
+};
+
 // Thread safe, but each ClaimedJob must be used by only one thread at a time.
 class Claims {
 public:
+    explicit Claims(const ClaimContext& context);
     virtual ~Claims() = default;
 
     // Claims due jobs. Retries serialization failures and deadlocks. Throws Error.
@@ -157,7 +182,7 @@ public:
     virtual void release(ClaimedJob& held, bool unstarted) = 0;
 
     // Call when a job may have been added or returned to the queue. Pass its FIFO group if known.
-    virtual void wake(std::string_view) {}
+    virtual void wake(std::string_view) { cursor_.request_rescan(); }
 
     // Makes the next claim search all FIFO groups, not only those passed to wake().
     virtual void poll_all_groups() {}
@@ -168,22 +193,23 @@ public:
 
     // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}
+
+protected:
+    using Scan = SharedClaimCursor::Scan;
+
+    const Queue& queue_;
+    const ClaimCallbacks callbacks_;
+    SharedClaimCursor cursor_;
+    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
 };
 
-// Callbacks through which a claim strategy reports events to its subscription.
-struct ClaimCallbacks {
-    std::function<void(std::size_t)> renewed;
-    std::function<void(const Id&)> lost;
-    // A lease expired before it could be renewed, so other workers may claim the job.
-    std::function<void(const Id&)> ended;
-    ErrorCallback error;
-    std::function<void(const Id&, std::string_view)> warning = {};
-};
+// Returns the implementation for the queue's claim strategy and database, one of those below.
+[[nodiscard]] std::unique_ptr<Claims> make_claims(const ClaimContext& context);
 
-class Settler;
-
-[[nodiscard]] std::unique_ptr<Claims> make_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Settler& settler,
-    const runtime::Runtime& runtime, ClaimCallbacks callbacks);
+[[nodiscard]] std::unique_ptr<Claims> lease_claims(const ClaimContext& context);
+[[nodiscard]] std::unique_ptr<Claims> row_lock_claims(const ClaimContext& context);
+[[nodiscard]] std::unique_ptr<Claims> row_lock_batches(const ClaimContext& context);
+[[nodiscard]] std::unique_ptr<Claims> advisory_claims(const ClaimContext& context);
+[[nodiscard]] std::unique_ptr<Claims> file_lock_claims(const ClaimContext& context);
 
 } // namespace rowq::detail::claim

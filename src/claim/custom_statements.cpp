@@ -1,6 +1,6 @@
 #include "claim/custom_statements.hpp"
 
-#include "claim/unclaimable_rows.hpp"
+#include "claim/skipped_rows.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 // Tracks a subscription's in-flight jobs by the number of their advisory lock or file lock.
 #pragma once
 
-#include "claim/shared_claim_cursor.hpp"
+#include "claim/claim_cursor.hpp"
 
 #include <atomic>
 #include <cstddef>

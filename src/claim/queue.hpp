@@ -38,7 +38,8 @@ using KeyFilter = std::optional<Value>;
 using ClaimCalls = SmallVector<db::Call, 5>;
 inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const Inputs& inputs) {
     for (const auto& statement : claim.setup) calls.push_back(query::bind(statement, inputs));
-    const auto& last = inputs.cursor != nullptr ? claim.after_cursor.value() : claim.from_head;
+    const auto& last =
+        inputs.cursor != nullptr && claim.after_cursor ? *claim.after_cursor : claim.from_head;
     calls.push_back(query::bind(last, inputs));
 }
 
@@ -55,6 +56,10 @@ struct Scope {
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
 };
+
+// Claims leave the pool's last connection to settlements and renewals. They skip locked rows, so
+// the lock timeout applies to table locks.
+inline constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
 
 class SchemaTracker;
 class TopologyGuard;

@@ -105,6 +105,17 @@ WatchedSession SessionClaim::take_session(const Queue& queue) {
     return std::move(session_);
 }
 
+bool SessionClaims::settled(FinishedJob finished) {
+    const auto failure = failure_of([&] {
+        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Kind::retry)
+            release(*finished.held, true);
+        else
+            settle_now(finished);
+    });
+    finished.owner->settled(failure);
+    return failure == nullptr;
+}
+
 Error lock_lost(const Queue& queue, const Id& id) {
     return queue.located(
         Error(

@@ -65,6 +65,36 @@ private:
     WatchedSession session_;
 };
 
+// Base class for strategies that must settle on the connection that holds the claim. They commit
+// synchronously on the caller's thread.
+class SessionClaims : public Claims {
+public:
+    explicit SessionClaims(const ClaimContext& context)
+        : Claims(context), monitor_(context.monitor) {}
+
+    void settle(FinishedJob finished, bool) final {
+        static_cast<void>(settled(std::move(finished)));
+    }
+    // Skips the claim if the settlement failed, because the subscription then backs off.
+    std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, const ClaimRequest& request) override {
+        return settled(std::move(finished)) ? std::optional(claim(request)) : std::nullopt;
+    }
+
+protected:
+    [[nodiscard]] WatchedSession acquire(const std::stop_token& stop) {
+        return {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_};
+    }
+
+    DisconnectMonitor& monitor_;
+
+private:
+    [[nodiscard]] bool settled(FinishedJob finished);
+    virtual void settle_now(FinishedJob& finished) = 0; // throws Error
+
+    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
+};
+
 [[nodiscard]] Error lock_lost(const Queue& queue, const Id& id);
 
 // Throws unless the settlement changed its row or needed no statement. The code is `lock_lost` if

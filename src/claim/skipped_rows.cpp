@@ -1,12 +1,64 @@
 #include "claim/skipped_rows.hpp"
 
-#include "claim/unclaimable_rows.hpp"
-
 #include <algorithm>
+#include <array>
 #include <memory>
+#include <span>
 #include <utility>
 
 namespace rowq::detail::claim {
+
+namespace {
+
+// SQLSTATE classes of errors that one row can cause: cardinality, data, constraints, check options,
+// and exceptions raised by stored routines.
+constexpr std::array<std::string_view, 6> row_classes{"21", "22", "23", "44", "45", "P0"};
+
+// SQLSTATE classes of errors in the statement, the session or the server.
+constexpr std::array<std::string_view, 13> server_classes{"08", "25", "26", "3D", "40", "42", "53",
+                                                          "57", "58", "70", "HY", "XA", "XX"};
+
+// MySQL reports these row errors under the same SQLSTATE as timeouts and I/O errors: invalid or
+// missing values, check options, missing partitions, SIGNAL and CHECK constraints. The driver
+// appends the error number to the server's text.
+constexpr std::array<std::string_view, 12> mysql_row_errors{"(1265)", "(1300)", "(1364)", "(1366)",
+                                                            "(1369)", "(1411)", "(1525)", "(1526)",
+                                                            "(1644)", "(1977)", "(3819)", "(3854)"};
+
+bool has_sqlstate_class(const Error& error, std::span<const std::string_view> classes) {
+    return std::ranges::any_of(classes, [&](auto c) { return error.sqlstate().starts_with(c); });
+}
+
+bool has_general_cause(const Error& error) {
+    return error.connection_lost() || error.retryable() ||
+           (error.cause() != ErrorCause::other && error.cause() != ErrorCause::duplicate);
+}
+
+// SQLite result codes that one row can cause: SQLITE_ERROR for invalid data such as malformed JSON,
+// and SQLITE_CONSTRAINT for constraints and triggers.
+constexpr int sqlite_error = 1, sqlite_constraint = 19;
+
+} // namespace
+
+bool is_row_error(const Queue& queue, const Error& error) {
+    if (has_general_cause(error)) return false;
+    const auto& state = error.sqlstate();
+    if (queue.database.kind() != db::Kind::sqlite)
+        return has_sqlstate_class(error, row_classes) ||
+               std::ranges::any_of(mysql_row_errors, [&](auto number) {
+                   return error.details().server_text.ends_with(number);
+               });
+    const int code = state.empty() ? 0 : std::stoi(state) & 0xff;
+    return error.code() == ErrorCode::database &&
+           (code == sqlite_error || code == sqlite_constraint);
+}
+
+bool is_rejected_update(const Queue& queue, const Error& error) {
+    if (is_row_error(queue, error)) return true;
+    return queue.database.kind() != db::Kind::sqlite && error.code() == ErrorCode::database &&
+           !has_general_cause(error) && !error.sqlstate().empty() &&
+           !has_sqlstate_class(error, server_classes);
+}
 
 SkippedRows::SkippedRows(const Queue& queue, ErrorCallback report)
     : queue_(queue), report_(std::move(report)) {}
@@ -26,7 +78,8 @@ void SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     entry.retry_at = last_retry_at_;
     if (!cause || std::exchange(entry.reported, true)) return;
     lock.unlock();
-    if (report_) report_(unclaimable_error(queue_, id, *cause));
+    const auto text = "the row cannot be claimed and is skipped for now: " + cause->text();
+    if (report_) report_(queue_.located(Error(cause->code(), text, cause->details()), id));
 }
 
 std::vector<Id> SkippedRows::ids() const {

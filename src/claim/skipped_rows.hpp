@@ -12,6 +12,12 @@
 
 namespace rowq::detail::claim {
 
+// Whether a single row may have caused `error`, so that the statement could succeed without it.
+[[nodiscard]] bool is_row_error(const Queue& queue, const Error& error);
+
+// Like is_row_error, for the update that claims rows: a trigger may raise almost any SQLSTATE.
+[[nodiscard]] bool is_rejected_update(const Queue& queue, const Error& error);
+
 // Thread safe.
 class SkippedRows {
 public:

@@ -72,7 +72,7 @@ Consumer::Consumer(
           *queue_.gate, {.error = [this](const Error& error) { report_unless_stopping(error); },
                          .warning = [this](std::string_view text) { reporter_.warn(text); }}),
       claims_(claim::make_claims(
-          queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks())),
+          {queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks()})),
       admission_(queue_, *claims_, context_.runtime, pool != nullptr, claim_callbacks().error),
       delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(
@@ -121,6 +121,13 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
         .warning =
             [this](const Id& id, std::string_view text) {
                 reporter_.report({.kind = Event::Kind::warning, .job_id = &id, .text = text});
+            },
+        .due =
+            [this] {
+                const std::lock_guard lock(mutex_);
+                if (scheduler_.stopping()) return;
+                scheduler_.wake();
+                dispatch(Time::clock::now());
             }};
 }
 

@@ -88,7 +88,7 @@ public:
         bool full = false;                  // more jobs may be due
         bool whole_queue = true;            // false: only notified FIFO groups were searched
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
-        std::optional<Time> rescan_at = {}; // the queue's head was skipped: claim again by then
+        std::optional<Time> rescan_at = {}; // due jobs were held back: claim again by then
         JobList rejected = {};              // claimed too, but to be released
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };

@@ -59,7 +59,9 @@ struct StatementList {
     void add(Name n, const RowLockPlan::GroupThenHead& p) { add(n, p.groups); }
     void add(Name n, const RowLockPlan::GroupWithHead& p) { add_all(n, p.groups, p.check_group); }
     void add(Name n, const AdvisoryPlan& p) { add_all(n, p.claim, p.method, p.two_steps); }
-    void add(Name n, const AdvisoryPlan::FilterFreeKeys& p) { add(n, p.count_candidates); }
+    void add(Name n, const AdvisoryPlan::FilterFreeKeys& p) {
+        add_all(n, p.count_candidates, p.claim_after, p.count_after);
+    }
     void add(Name n, const AdvisoryPlan::TwoSteps& p) { add_all(n, p.lock, p.count_attempt); }
     void add(Name n, const FileLockPlan& p) {
         add_all(n, p.candidates, p.groups, p.recheck, p.count_attempts);
@@ -76,7 +78,8 @@ void replace_listed_texts(
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets, sequences] = plan;
+    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets, sequences, probe] =
+        plan;
     StatementList list;
     list.add_all("claim", claim, sequences);
     list.add_all("ack", settlement.ack, settlement.batching);
@@ -88,6 +91,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     if (const auto* lease = std::get_if<LeasePlan>(&claim))
         list.add_all("renew", lease->renewal, lease->guard);
     list.add("polling for due jobs", inspection.due_queues);
+    if (probe) list.add("probing the head of the queue", probe->first_due);
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);

@@ -21,7 +21,7 @@ struct ClaimQuery {
     std::vector<Statement> setup;
     Statement from_head;
     // Resumes the claim after a given row. Absent for FIFO groups, some nullable sort columns,
-    // partition keys on PostgreSQL, advisory locks on MariaDB, and always on MySQL.
+    // partition keys on PostgreSQL, and row locks on MySQL. See also FilterFreeKeys.
     std::optional<Statement> after_cursor = {};
 };
 
@@ -130,6 +130,9 @@ struct AdvisoryPlan {
     // MySQL: the claim first reads `limit` due rows with unlocked keys, then tries to lock one.
     struct FilterFreeKeys {
         Statement count_candidates; // after an empty claim, checks whether due jobs remain
+        // The claim and the count for the rows after a cursor, if the table allows that.
+        std::optional<ClaimQuery> claim_after = {};
+        std::optional<Statement> count_after = {};
     };
     // Locks a job, then increments its attempt separately, so a failed update identifies its row.
     struct TwoSteps {
@@ -211,6 +214,14 @@ struct CustomStatements {
     std::optional<Statement> claim; // selects up to `limit` ids for the claim to try
 };
 
+// Reads the head of the queue without locks, so that claims need not; see ClaimCursor.
+struct ProbePlan {
+    Statement first_due; // selects the sort keys of the first `limit` due jobs
+    // Selects a counter of the table's index entries that the session has read. Claims work without
+    // it, so it is not among list_statements().
+    std::optional<Statement> entries_read = {};
+};
+
 struct QueuePlan {
     ClaimPlan claim;
     SettlementPlan settlement;
@@ -219,6 +230,7 @@ struct QueuePlan {
     std::optional<Statement> due_ids = {};     // set if batches wait to fill; see select_due_ids()
     std::optional<Statement> due_buckets = {}; // set if Table::bucketed(); see select_due_buckets()
     std::optional<SequencePlan> sequences = {}; // set if Table::has_ordered_batches()
+    std::optional<ProbePlan> probe = {}; // set on a server, if claims can start after a cursor
 };
 
 // Finds the partition keys that have due jobs. The statements take no locks.

@@ -45,13 +45,17 @@ Claiming::Claiming(
                   .lease = std::chrono::seconds(60)})
                  .queue),
       settler_(*database_),
-      claims_(detail::claim::make_claims(queue_, monitor_, settler_, runtime_, {})) {}
+      claims_(detail::claim::make_claims({queue_, monitor_, settler_, runtime_})) {}
 
 detail::claim::ClaimResult Claiming::claim(std::size_t n) {
     const auto begun = std::chrono::steady_clock::now();
     auto claimed = send({n});
     const auto took = std::chrono::steady_clock::now() - begun;
-    if (took > detail::claim::ClaimCursor::interval) std::this_thread::sleep_for(5 * took);
+    using detail::claim::ClaimCursor;
+    const bool rescans_by_time =
+        queue_.table.strategy() == ClaimStrategy::advisory && queue_.dialect.index_features().hints;
+    if (took > (rescans_by_time ? ClaimCursor::slow : ClaimCursor::interval))
+        std::this_thread::sleep_for(5 * took);
     return claimed;
 }
 

@@ -20,8 +20,8 @@ std::int64_t after(const ClaimCursor::Start& start) {
 ClaimCursor after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms) {
     ClaimCursor cursor;
     for (int i = 0; i < ClaimCursor::min_streak; ++i)
-        cursor.found(cursor.begin(begun), row(1), begun);
-    cursor.found(cursor.begin(begun), row(id), begun + took);
+        cursor.finish(cursor.begin(begun), row(1), true, begun);
+    cursor.finish(cursor.begin(begun), row(id), true, begun + took);
     return cursor;
 }
 
@@ -30,33 +30,51 @@ TEST(ClaimCursor, StartsAtTheHeadThenResumesAfterTheLastRow) {
     for (int i = 0; i <= ClaimCursor::min_streak; ++i) {
         const auto start = cursor.begin(begun);
         EXPECT_EQ(after(start), 0);
-        cursor.found(start, row(7), begun);
+        cursor.finish(start, row(7), true, begun);
     }
     const auto next = cursor.begin(begun);
     EXPECT_EQ(after(next), 7);
-    cursor.found(next, row(8), begun);
+    cursor.finish(next, row(8), true, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 8);
 }
 
-TEST(ClaimCursor, FollowsArrivalsWhileScansFromTheHeadAreSlow) {
+// Returns a cursor at row 7, whose probe took 50 ms and found the head bloated.
+ClaimCursor behind_bloat() {
     ClaimCursor cursor;
-    auto now = begun;
-    int head_scans = 0;
-    std::optional<ClaimCursor::Time> rescan_at;
-    for (int id = 1; id <= 900; ++id) {
-        cursor.request_rescan();
-        const auto start = cursor.begin(now);
-        head_scans += start.after ? 0 : 1;
-        now += start.after ? 20ms : 1s;
-        rescan_at = cursor.caught_up(start, row(id), now);
-        ASSERT_EQ(rescan_at.has_value(), start.after.has_value());
+    for (int i = 0; i < ClaimCursor::min_streak; ++i) {
+        EXPECT_EQ(cursor.next_probe(), ClaimCursor::Time::max());
+        cursor.finish(cursor.begin(begun - 50ms), row(7), false, begun);
     }
-    EXPECT_EQ(head_scans, 4 + 4) << "four at first, then one per 4 s of arrivals";
+    EXPECT_LE(cursor.next_probe(), begun);
+    cursor.begin_probe();
+    EXPECT_FALSE(cursor.finish_probe({}, true, begun - 50ms, begun));
+    return cursor;
+}
 
-    EXPECT_EQ(rescan_at, now + ClaimCursor::interval);
-    EXPECT_EQ(cursor.caught_up(cursor.begin(now), {}, now + 1ms), rescan_at);
-    EXPECT_FALSE(cursor.caught_up(cursor.begin(*rescan_at), {}, *rescan_at));
-    EXPECT_EQ(after(cursor.begin(*rescan_at)), 0) << "arrivals have paused";
+TEST(ClaimCursor, LeavesABloatedHeadToProbesEvenWhenIdle) {
+    auto cursor = behind_bloat();
+    cursor.finish(cursor.begin(begun), row(8), true, begun);
+    cursor.finish(cursor.begin(begun), {}, false, begun);
+    EXPECT_EQ(cursor.next_probe(), begun + 1s);
+    cursor.finish(cursor.begin(begun), {}, false, begun);
+    EXPECT_EQ(cursor.next_probe(), begun + 200ms) << "a poll has found nothing";
+    EXPECT_EQ(after(cursor.begin(begun + 1h)), 8);
+}
+
+TEST(ClaimCursor, AProbeMovesTheCursorBeforeTheFirstDueJob) {
+    auto cursor = behind_bloat();
+    const auto stale = cursor.begin(begun);
+    EXPECT_TRUE(cursor.finish_probe(row(3), true, begun, begun));
+    cursor.finish(stale, row(8), true, begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 2);
+    EXPECT_TRUE(cursor.finish_probe(Position{.id = "text"}, true, begun, begun));
+    EXPECT_FALSE(cursor.begin(begun).after);
+}
+
+TEST(ClaimCursor, ReturnsToTheHeadWhenTheBloatIsGone) {
+    auto cursor = behind_bloat();
+    EXPECT_TRUE(cursor.finish_probe({}, false, begun, begun));
+    EXPECT_EQ(after(cursor.begin(begun)), 0);
 }
 
 TEST(ClaimCursor, RescansTheHeadOncePerInterval) {
@@ -65,7 +83,7 @@ TEST(ClaimCursor, RescansTheHeadOncePerInterval) {
     const auto rescan = cursor.begin(begun + ClaimCursor::interval);
     EXPECT_EQ(after(rescan), 0);
     EXPECT_EQ(after(cursor.begin(begun + 10s)), 7) << "the others go on meanwhile";
-    cursor.found(rescan, row(3), begun + 10s);
+    cursor.finish(rescan, row(3), true, begun + 10s);
     EXPECT_EQ(after(cursor.begin(begun + 10s)), 3);
 }
 
@@ -76,17 +94,17 @@ TEST(ClaimCursor, AFreedRowTriggersAHeadScan) {
     EXPECT_EQ(after(rescan), 0);
     EXPECT_EQ(after(cursor.begin(begun)), 7);
     cursor.request_rescan();
-    cursor.found(rescan, row(3), begun);
+    cursor.finish(rescan, row(3), true, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 0) << "it came free when that look had passed";
 }
 
 TEST(ClaimCursor, AnEmptyClaimResetsTheCursor) {
     auto cursor = after_finding(7);
-    cursor.ended(cursor.begin(begun), begun);
+    cursor.finish(cursor.begin(begun), {}, false, begun);
     const auto first = cursor.begin(begun);
     EXPECT_EQ(after(first), 0);
     EXPECT_EQ(after(cursor.begin(begun)), 0);
-    cursor.found(first, row(9), begun);
+    cursor.finish(first, row(9), true, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 0);
 }
 
@@ -96,12 +114,12 @@ TEST(ClaimCursor, StaleClaimsDoNotOverrideAHeadScan) {
     cursor.request_rescan();
     const auto rescan = cursor.begin(begun);
     const auto beside = cursor.begin(begun);
-    cursor.found(rescan, row(3), begun);
-    cursor.found(slow, row(8), begun);
+    cursor.finish(rescan, row(3), true, begun);
+    cursor.finish(slow, row(8), true, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 3);
-    cursor.found(beside, row(9), begun);
+    cursor.finish(beside, row(9), true, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 3);
-    cursor.ended(empty, begun);
+    cursor.finish(empty, {}, false, begun);
     EXPECT_EQ(after(cursor.begin(begun)), 3);
 }
 

@@ -1,13 +1,10 @@
 // The advisory-lock claim strategy. Each job keeps a connection that holds a session-level lock on
 // its key. No transaction stays open, unless the handler uses one.
-#include "claim/advisory/advisory_claims.hpp"
-
 #include "base/value_conversions.hpp"
 #include "claim/in_flight_locks.hpp"
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
-#include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
 #include "db/moved_rows.hpp"
 #include "sql/custom_sql.hpp"
@@ -17,7 +14,6 @@
 #include <atomic>
 #include <charconv>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -66,21 +62,15 @@ public:
 
 class AdvisoryClaims final : public SessionClaims {
 public:
-    AdvisoryClaims(
-        const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
-        ClaimCallbacks callbacks)
-        : queue_(queue), plan_(plan), monitor_(monitor), callbacks_(std::move(callbacks)) {}
+    using SessionClaims::SessionClaims;
 
     ClaimResult claim(const ClaimRequest& request) override;
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, const ClaimRequest& request) override;
-    void settle_now(ClaimedJob& held, const Settlement& settlement) override;
+    void settle_now(FinishedJob& finished) override;
     void release(ClaimedJob& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.request_rescan(); }
 
 private:
-    using Scan = SharedClaimCursor::Scan;
-
     [[nodiscard]] ClaimResult claim_on(WatchedSession session, const ClaimRequest& request);
     [[nodiscard]] ClaimResult claim_from(
         Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
@@ -125,12 +115,7 @@ private:
         ClaimedJob& held, std::span<const db::Call> settling, const Settlement& settlement,
         db::LockWaitObserver* lock_wait);
 
-    const Queue& queue_;
-    const sql::AdvisoryPlan& plan_;
-    DisconnectMonitor& monitor_;
-    ClaimCallbacks callbacks_;
-    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    SharedClaimCursor cursor_{queue_, plan_.claim.after_cursor.has_value()};
+    const sql::AdvisoryPlan& plan_ = std::get<sql::AdvisoryPlan>(queue_.plan.claim);
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_{queue_, callbacks_.error};
     std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
@@ -155,7 +140,11 @@ Inputs AdvisoryClaims::claim_inputs(const Scan& scan, std::int64_t limit) {
 void AdvisoryClaims::append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls) {
     auto inputs = claim_inputs(scan, limit);
     inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-    append_claim(calls, plan_of(scan).claim, inputs);
+    const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_.method);
+    append_claim(
+        calls,
+        method != nullptr && scan.after() ? method->claim_after.value() : plan_of(scan).claim,
+        inputs);
 }
 
 ClaimedRow AdvisoryClaims::read(db::Result& result) {
@@ -236,8 +225,10 @@ void AdvisoryClaims::count_candidates(
     auto inputs = queue_.inputs(scan.scope());
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
-    auto result = connection.run(std::array{query::bind(method->count_candidates, inputs)});
-    none.seen = read_claimed(method->count_candidates, result.back(), 0).seen;
+    inputs.cursor = scan.after() ? &*scan.after() : nullptr;
+    const auto& count = scan.after() ? method->count_after.value() : method->count_candidates;
+    none.seen =
+        read_claimed(count, connection.run(std::array{query::bind(count, inputs)}).back(), 0).seen;
 }
 
 // Claims the first row whose key is free, widening the scan as needed. `found` is the result of a
@@ -263,7 +254,7 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
             continue;
         }
         if (row.lock || row.seen < limit || limit >= max_scan_limit) {
-            blocked = row.lock || row.seen > 0;
+            blocked = row.lock || row.seen > 0 || (scan.after() && !tries_each_key());
             return std::nullopt;
         }
         limit = std::min(limit * 8, max_scan_limit);
@@ -277,11 +268,7 @@ ClaimResult AdvisoryClaims::claim_first(const ClaimRequest& request) {
     constexpr int max_tries = 4;
     for (int tries = 1;; ++tries) {
         try {
-            return db::retry_on_moved_row([&] {
-                return claim_on(
-                    {queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_},
-                    request);
-            });
+            return db::retry_on_moved_row([&] { return claim_on(acquire(request.stop), request); });
         } catch (const Error& error) {
             if (suspect_row(error) && tries < max_tries) continue;
             if (has_custom_unlock() && error.sqlstate() == sql::failed_unlock_sqlstate)
@@ -316,9 +303,9 @@ ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
 ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const ClaimRequest& request) {
     const auto& stop = request.stop;
     for (;;) {
-        auto scan = cursor_.begin(request.scope);
+        Scan scan(cursor_, request.scope);
         auto claimed = claim_from(scan, session, std::nullopt, stop);
-        if (!claimed.rows.empty() || !scan.after() || stop.stop_requested()) return claimed;
+        if (!claimed.rows.empty() || !scan.is_partial() || stop.stop_requested()) return claimed;
     }
 }
 
@@ -338,7 +325,7 @@ ClaimResult AdvisoryClaims::claim_from(
         throw;
     }
     if (!row) return claimed;
-    scan.found(position_of(*row));
+    scan.finish(position_of(*row));
     row->content.queue = queue_.name;
     auto held = std::make_unique<AdvisoryClaim>(
         std::move(row->content), std::move(session), callbacks_.lost);
@@ -367,7 +354,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
     if (kind == Outcome::Kind::retry) cursor_.request_rescan();
-    auto scan = cursor_.begin(request.scope);
+    Scan scan(cursor_, request.scope);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, held.content, finished.settlement);
         session = held.take_session(queue_, kind);
@@ -394,8 +381,8 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     }
     try {
         auto next = claim_from(scan, session, read(claimed.results.back()), request.stop);
-        if (!next.rows.empty() || !scan.after()) return next;
-        scan.ended();
+        if (!next.rows.empty() || !scan.is_partial()) return next;
+        scan.finish({}, false);
         return claim_on(std::move(session), request);
     } catch (const Error& error) {
         if (!suspect_row(error)) throw;
@@ -457,7 +444,9 @@ void AdvisoryClaims::settle_and_unlock(
     if (failure) std::rethrow_exception(failure);
 }
 
-void AdvisoryClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
+void AdvisoryClaims::settle_now(FinishedJob& finished) {
+    ClaimedJob& held = *finished.held;
+    const Settlement& settlement = finished.settlement;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     settle_and_unlock(
         held, settlement_calls(queue_, held.content, settlement), settlement, &warning);
@@ -471,10 +460,8 @@ void AdvisoryClaims::release(ClaimedJob& held, bool unstarted) {
 
 } // namespace
 
-std::unique_ptr<Claims> advisory_claims(
-    const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
-    ClaimCallbacks callbacks) {
-    return std::make_unique<AdvisoryClaims>(queue, plan, monitor, std::move(callbacks));
+std::unique_ptr<Claims> advisory_claims(const ClaimContext& context) {
+    return std::make_unique<AdvisoryClaims>(context);
 }
 
 } // namespace rowq::detail::claim

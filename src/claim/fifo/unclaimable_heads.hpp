@@ -2,7 +2,7 @@
 #pragma once
 
 #include "claim/fifo/round_robin_cursor.hpp"
-#include "claim/unclaimable_rows.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/database.hpp"
 
 #include <chrono>

@@ -9,7 +9,6 @@
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
-#include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
 #include "db/file_locks.hpp"
 #include "sql/text.hpp"
@@ -60,16 +59,9 @@ using LockedCandidates = std::vector<LockedCandidate>;
 
 class FileLockClaims final : public Claims {
 public:
-    FileLockClaims(
-        const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
-        const ClaimCallbacks& callbacks)
-        : queue_(queue),
-          plan_(plan),
-          table_(sql::lower(queue.table.relation())),
-          skipped_(queue, callbacks.error),
-          callbacks_(callbacks),
-          outcomes_(settler, queue, callbacks_) {
-        if (plan.groups) group_cursor_.emplace(queue, *plan.groups);
+    explicit FileLockClaims(const ClaimContext& context)
+        : Claims(context), outcomes_(context.settler, queue_, callbacks_) {
+        if (plan_.groups) group_cursor_.emplace(queue_, *plan_.groups);
     }
 
     ClaimResult claim(const ClaimRequest& request) override;
@@ -78,13 +70,12 @@ public:
     void settle(FinishedJob finished, bool flush_now) override;
     void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.request_rescan(); }
     void abandon() noexcept override { outcomes_.abandon(); }
 
 private:
     using Ids = std::set<Id>;
     void claim_from(
-        SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
+        Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
         ClaimResult& claimed);
     [[nodiscard]] ClaimResult claim_jobs(const ClaimRequest& request);
     [[nodiscard]] std::size_t extend(
@@ -110,17 +101,13 @@ private:
         const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const;
     [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const RunCall& run) const;
 
-    const Queue& queue_;
-    const sql::FileLockPlan& plan_;
+    const sql::FileLockPlan& plan_ = std::get<sql::FileLockPlan>(queue_.plan.claim);
     const RunCall read_ = [this](const db::Call& call) {
         return std::move(queue_.database.read({&call, 1}).front());
     };
-    std::string table_; // lower-cased, so that all spellings share the same locks
-    SharedClaimCursor cursor_{queue_, plan_.candidates.after_cursor.has_value()};
-    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
+    std::string table_ = sql::lower(queue_.table.relation()); // all spellings share the same locks
     InFlightLocks in_flight_{cursor_};
-    SkippedRows skipped_;
-    const ClaimCallbacks callbacks_;
+    SkippedRows skipped_{queue_, callbacks_.error};
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to in_flight_
 };
 
@@ -178,21 +165,21 @@ ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
     Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
         ClaimResult claimed;
-        auto scan = cursor_.begin(request.scope);
+        Scan scan(cursor_, request.scope);
         try {
             claim_from(scan, request.limit, stop, unclaimable, claimed);
         } catch (const Error&) {
             // Keep the jobs claimed so far. The next claim reports the error if it persists.
             if (claimed.rows.empty()) throw;
         }
-        claimed.full = claimed.full || scan.after();
+        claimed.full = claimed.full || scan.is_partial();
         if (!claimed.rows.empty() || !claimed.full || stop.stop_requested()) return claimed;
     }
 }
 
 // Scans from the cursor. Sets `claimed.full` if it stops before the end of the queue.
 void FileLockClaims::claim_from(
-    SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
+    Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     ClaimResult& claimed) {
     const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.scope().key);
     Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.scope());
@@ -212,7 +199,7 @@ void FileLockClaims::claim_from(
             }
             collect_due(held, claimed.rows);
             claimed.full = claimed.rows.size() == n || skipped >= max_skipped_rows;
-            if (claimed.full) return scan.found(std::move(last), reached);
+            if (claimed.full) return scan.finish(std::move(last), true, reached);
         }
         // Restart if a skipped key was released: its next job precedes the rest of this scan.
         claimed.full = claimed.rows.empty() && in_flight_.freed() != freed;
@@ -444,10 +431,8 @@ void FileLockClaims::release(ClaimedJob& held, bool unstarted) {
 
 } // namespace
 
-std::unique_ptr<Claims> file_lock_claims(
-    const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
-    const ClaimCallbacks& callbacks) {
-    return std::make_unique<FileLockClaims>(queue, plan, settler, callbacks);
+std::unique_ptr<Claims> file_lock_claims(const ClaimContext& context) {
+    return std::make_unique<FileLockClaims>(context);
 }
 
 std::uint64_t key_lock_number(std::string_view key) noexcept { return lock_number({"key:", key}); }

@@ -9,10 +9,6 @@
 
 namespace rowq::detail::claim {
 
-[[nodiscard]] std::unique_ptr<Claims> file_lock_claims(
-    const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
-    const ClaimCallbacks& callbacks);
-
 // Hashes the concatenated parts of `text` to the lock number of a row or key. The result must be
 // stable across processes and releases. Uses FNV-1a, then the MurmurHash3 finalizer to spread short
 // texts over all 63 bits. A collision only makes two jobs run one after the other.

@@ -1,6 +1,5 @@
-// Claims jobs by lease and passes their outcomes to the Settler.
-#include "claim/lease/lease_claims.hpp"
-
+// The lease claim strategy. A claim writes an expiry time into the row, and that value serves as
+// the fencing token for renewals and the settlement.
 #include "base/value_conversions.hpp"
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
@@ -10,8 +9,7 @@
 #include "claim/lease/lease_set.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
-#include "claim/shared_claim_cursor.hpp"
-#include "claim/unclaimable_rows.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/conflict_retry.hpp"
 #include "sql/key_plans.hpp"
 
@@ -28,10 +26,6 @@
 namespace rowq::detail::claim {
 
 namespace {
-
-// Claims leave the pool's last connection to settlements and renewals. They skip locked rows, so
-// the lock timeout applies to table locks.
-constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
 
 class LeaseClaim final : public DetachedClaim {
 public:
@@ -68,18 +62,13 @@ void append_leased(
 
 class LeaseClaims final : public Claims {
 public:
-    LeaseClaims(
-        const Queue& queue, const sql::LeasePlan& plan, Settler& settler,
-        const runtime::Runtime& runtime, ClaimCallbacks callbacks)
-        : queue_(queue),
-          plan_(plan),
-          unclaimable_rows_(queue, claim_limits, callbacks.error),
-          callbacks_(std::move(callbacks)),
-          leases_(runtime, queue, callbacks_),
-          outcomes_(settler, queue, callbacks_, &leases_) {
-        if (!plan.groups) return;
-        group_cursor_.emplace(queue, *plan.groups);
-        unclaimable_heads_.emplace(queue, claim_limits, callbacks_.error, *group_cursor_);
+    explicit LeaseClaims(const ClaimContext& context)
+        : Claims(context),
+          leases_(context.runtime, queue_, callbacks_),
+          outcomes_(context.settler, queue_, callbacks_, &leases_) {
+        if (!plan_.groups) return;
+        group_cursor_.emplace(queue_, *plan_.groups);
+        unclaimable_heads_.emplace(queue_, claim_limits, callbacks_.error, *group_cursor_);
     }
 
     ClaimResult claim(const ClaimRequest& request) override;
@@ -88,7 +77,6 @@ public:
     void settle(FinishedJob finished, bool flush_now) override;
     void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.request_rescan(); }
     void recover_expired_jobs(const Scope& scope) override;
     void abandon() noexcept override {
         leases_.abandon();
@@ -138,6 +126,8 @@ private:
         const std::vector<std::string>& groups) const;
     void write_leases(const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const;
     [[nodiscard]] std::optional<ClaimResult> claim_ordered_batch(const ClaimRequest& request);
+    [[nodiscard]] Rows lease_claimable(const Scan& scan, int suspect_threshold, std::size_t& n);
+    [[nodiscard]] std::optional<Id> first_candidate(const Scan& scan) const;
     void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
     void release_unread(const Rows& rows) noexcept;
     [[nodiscard]] std::string id_list(const Rows& rows) const;
@@ -145,16 +135,11 @@ private:
     void throw_if_expired(const std::vector<ClaimedRow>& rows);
     bool release(const Content& job, Timestamp token, bool unstarted); // true if the token matched
 
-    const Queue& queue_;
-    const sql::LeasePlan& plan_;
+    const sql::LeasePlan& plan_ = std::get<sql::LeasePlan>(queue_.plan.claim);
     std::mutex claim_mutex_; // serializes claims, which would otherwise contend for the same rows
-    SharedClaimCursor cursor_{
-        queue_, plan_.candidates.has_value() && plan_.candidates->after_cursor};
-    // The next two members serve subscriptions to all FIFO groups.
-    std::optional<RoundRobinCursor> group_cursor_;
     std::optional<UnclaimableHeads> unclaimable_heads_;
-    UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
-    const ClaimCallbacks callbacks_;
+    SkippedRows skipped_{queue_, callbacks_.error};
+    bool found_none_ = false; // the last claim returned no rows; guarded by claim_mutex_
     std::atomic<Timestamp> last_recovery_{};
     std::atomic<bool> claims_keys_singly_ = false; // a trigger ignored an update of the last claim
     LeaseSet leases_;
@@ -178,7 +163,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Scope& scope, int suspect_threshold, 
         ClaimTransaction tx{transaction, scope, queue_.inputs(scope), rows};
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         tx.inputs.suspect_threshold = suspect_threshold;
-        unclaimable_rows_.skipped().exclude_from(tx.inputs);
+        skipped_.exclude_from(tx.inputs);
         std::visit(
             [&](const auto& method) { step(method, tx); },
             queue_.claim_plan<Plan>(scope.key).method);
@@ -210,7 +195,7 @@ void LeaseClaims::lease_due(
     if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
     const auto& scan = queue_.claim_plan<Plan>(tx.scope.key).candidates.value();
     Candidates due(queue_, scan, tx.run, cursor, tx.scope);
-    due.exclude(unclaimable_rows_.skipped());
+    due.exclude(skipped_);
     while (tx.rows.size() < n) {
         Rows found;
         while (tx.rows.size() + found.size() < n) {
@@ -515,7 +500,7 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
 }
 
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
-// another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
+// another claim (`full`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     recover_expired_jobs(request.scope);
     std::size_t n = request.limit;
@@ -539,28 +524,68 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
         const Scope scope = sparing_own_leases(request.scope);
-        auto scan = cursor_.begin(scope);
-        const auto try_claim = [&](const Cursor& cursor, std::size_t limit) {
-            return lease(scope, request.suspect_threshold, [&](const auto& method, auto& tx) {
-                lease_due(method, tx, cursor, limit);
-            });
-        };
-        auto rows = queue_.gate->run(
-            [&] { return unclaimable_rows_.claim(scope, scan.after(), n, try_claim); });
+        Scan scan(cursor_, scope);
+        auto rows =
+            queue_.gate->run([&] { return lease_claimable(scan, request.suspect_threshold, n); });
         const bool full = rows.size() >= n;
-        std::optional<ClaimCursor::Time> rescan_at;
-        if (full)
-            scan.found(position_of(rows.back()));
-        else
-            rescan_at = scan.caught_up(rows.empty() ? Cursor() : position_of(rows.back()));
+        scan.finish(rows.empty() ? Cursor() : position_of(rows.back()), full);
         lock.unlock();
-        if (rescan_at) {
-            auto result = to_jobs(std::move(rows), false);
-            result.rescan_at = rescan_at;
-            return result;
-        }
-        if (!rows.empty() || !scan.after()) return to_jobs(std::move(rows), full || scan.after());
+        if (!rows.empty() || !scan.is_partial())
+            return to_jobs(std::move(rows), full || scan.is_partial());
     }
+}
+
+// Leases up to `n` rows. If the database rejects the update of one, or seems to ignore it, sets `n` to
+// 1 and skips rows until one can be leased. In a FIFO group, the row's error is thrown instead.
+LeaseClaims::Rows LeaseClaims::lease_claimable(
+    const Scan& scan, int suspect_threshold, std::size_t& n) {
+    std::optional<Error> rejection;
+    const auto try_lease = [&]() -> Rows {
+        try {
+            rejection.reset();
+            return lease(scan.scope(), suspect_threshold, [&](const auto& method, auto& tx) {
+                lease_due(method, tx, scan.after(), n);
+            });
+        } catch (const Error& error) {
+            if (queue_.table.fifo() || !is_rejected_update(queue_, error)) throw;
+            rejection = error;
+            return {};
+        }
+    };
+    auto rows = try_lease();
+    // The other methods notice an ignored update themselves, and go on to the next row.
+    const auto* method =
+        std::get_if<Plan::UpdateReturning>(&queue_.claim_plan<Plan>(scan.scope().key).method);
+    const bool none_again = std::exchange(found_none_, rows.empty()) && rows.empty();
+    if (!rejection && !(none_again && method != nullptr && method->claim.after_cursor)) return rows;
+
+    // After this many rows, the cause is unlikely to be the rows. The next claim gets further.
+    constexpr int max_rejected = 100;
+    // A row may also be missed because another claim has locked it for a moment.
+    constexpr int min_misses = 3;
+    n = 1;
+    int rejected = 0, misses = 0;
+    for (auto first = first_candidate(scan); first && (rows = try_lease()).empty();) {
+        if (const auto tried = std::exchange(first, first_candidate(scan)); tried != first) {
+            misses = 0;
+        } else if (rejection || ++misses == min_misses) {
+            skipped_.add(*first, rejection);
+            if (rejection && ++rejected == max_rejected) throw Error(*rejection);
+            first = first_candidate(scan);
+            misses = 0;
+        }
+    }
+    return rows;
+}
+
+std::optional<Id> LeaseClaims::first_candidate(const Scan& scan) const {
+    const auto& plan = queue_.claim_plan<Plan>(scan.scope().key).candidates.value();
+    Candidates due(
+        queue_, plan, query::run_in(queue_.database, claim_limits), scan.after(), scan.scope());
+    due.exclude(skipped_);
+    const auto found = due.next(1);
+    return found.rows() == 0 ? std::nullopt
+                             : std::optional(query::position_of(plan.from_head, found, 0).id);
 }
 
 ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
@@ -643,10 +668,8 @@ bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
 
 } // namespace
 
-std::unique_ptr<Claims> lease_claims(
-    const Queue& queue, const sql::LeasePlan& plan, Settler& settler,
-    const runtime::Runtime& runtime, ClaimCallbacks callbacks) {
-    return std::make_unique<LeaseClaims>(queue, plan, settler, runtime, std::move(callbacks));
+std::unique_ptr<Claims> lease_claims(const ClaimContext& context) {
+    return std::make_unique<LeaseClaims>(context);
 }
 
 } // namespace rowq::detail::claim

@@ -1,13 +1,10 @@
 // One transaction locks all rows of a batch while the handler runs, then commits their outcomes.
-#include "claim/row_lock/batch_claims.hpp"
-
 #include "claim/row_lock/row_locks.hpp"
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
 #include <algorithm>
 #include <exception>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <utility>
@@ -62,20 +59,17 @@ void run_batch_effects(
     if (!calls.empty()) static_cast<void>(session.run(calls, {.lock_wait = &warning}));
 }
 
-class RowLockBatches final : public Claims {
+class RowLockBatches final : public SessionClaims {
 public:
-    RowLockBatches(
-        const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-        ClaimCallbacks callbacks)
-        : queue_(queue), monitor_(monitor), callbacks_(std::move(callbacks)), locks_(queue, plan) {}
+    using SessionClaims::SessionClaims;
 
     ClaimResult claim(const ClaimRequest& request) override;
-    void settle(FinishedJob finished, bool flush_now) override;
+    void settle_now(FinishedJob& finished) override;
     void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
+    // Leaves the transaction open for the rest of the batch.
     void release(ClaimedJob& held, bool) override {
         static_cast<BatchClaim&>(held).session.reset();
     }
-    void wake(std::string_view) override { locks_.wake(""); }
 
 private:
     // One error per job; empty if the job was settled.
@@ -87,25 +81,20 @@ private:
         LockWaitWarning& warning);
     [[nodiscard]] std::vector<db::Call> calls_of(
         std::span<const FinishedJob> rows, std::vector<std::size_t>& first) const;
-    void settle(
+    void settle_rows(
         db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
         LockWaitWarning& warning, bool is_part = false);
     [[nodiscard]] std::optional<Error> check(
         db::Connection& session, const FinishedJob& row, const db::Result& changed) const;
 
-    const Queue& queue_;
-    DisconnectMonitor& monitor_;
-    ClaimCallbacks callbacks_;
-    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    RowLocks locks_;
+    RowLocks locks_{queue_, cursor_, group_cursor_};
     const std::optional<sql::Statement> check_constraints_{queue_.dialect.check_constraints()};
 };
 
 ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
     const auto session = std::make_shared<BatchSession>();
     session->handler_takes_tx = queue_.handler_takes_tx;
-    session->connection = WatchedSession(
-        queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
+    session->connection = acquire(request.stop);
     OrderedBatch batch;
     if (queue_.plan.sequences)
         batch = locks_.lock_in_order(*session->connection, request.scope, request.limit);
@@ -128,15 +117,10 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
     return batch.linked(std::move(claimed));
 }
 
-// Releasing an unstarted job leaves the transaction open for the rest of its batch.
-void RowLockBatches::settle(FinishedJob finished, bool flush_now) {
-    if (!finished.settlement.unstarted || finished.settlement.kind == Outcome::Kind::snooze) {
-        std::vector<FinishedJob> batch;
-        batch.push_back(std::move(finished));
-        return settle_batch(std::move(batch), flush_now);
-    }
-    finished.held.reset();
-    finished.owner->settled(nullptr);
+void RowLockBatches::settle_now(FinishedJob& finished) {
+    std::optional<Error> error;
+    const auto lost = commit({&finished, 1}, {&error, 1});
+    if (error || lost) throw queue_.located(error ? *error : *lost, finished.held->content.id);
 }
 
 void RowLockBatches::settle_batch(std::vector<FinishedJob> batch, bool) {
@@ -166,7 +150,7 @@ std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, 
         if (session_of(batch.front())->has_writes)
             settle_with_writes(*session, batch, errors, warning);
         else
-            settle(*session, batch, errors, warning);
+            settle_rows(*session, batch, errors, warning);
         return session->run({}, {.commit = true, .lock_wait = &warning});
     });
     if (!ran.error) return std::nullopt;
@@ -182,7 +166,7 @@ void RowLockBatches::settle_with_writes(
     if (acked == batch.end()) {
         if (!session.transaction_intact()) throw db::transaction_ended_error();
         session.rollback_to_savepoint();
-        return settle(session, batch, errors, warning);
+        return settle_rows(session, batch, errors, warning);
     }
     if (std::ranges::count_if(batch, acks_writes) != session_of(*acked)->jobs_in_tx)
         throw incomplete_batch_error();
@@ -211,7 +195,7 @@ std::vector<db::Call> RowLockBatches::calls_of(
 
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
 // the error, and those behind them in a sequence, return to the queue.
-void RowLockBatches::settle(
+void RowLockBatches::settle_rows(
     db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
     LockWaitWarning& warning, bool is_part) {
     std::vector<std::size_t> first;
@@ -249,8 +233,8 @@ void RowLockBatches::settle(
         return;
     }
     const std::size_t half = rows.size() / 2;
-    settle(session, rows.first(half), errors.first(half), warning, true);
-    settle(session, rows.subspan(half), errors.subspan(half), warning, true);
+    settle_rows(session, rows.first(half), errors.first(half), warning, true);
+    settle_rows(session, rows.subspan(half), errors.subspan(half), warning, true);
 }
 
 std::optional<Error> RowLockBatches::check(
@@ -263,10 +247,8 @@ std::optional<Error> RowLockBatches::check(
 
 } // namespace
 
-std::unique_ptr<Claims> row_lock_batches(
-    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-    ClaimCallbacks callbacks) {
-    return std::make_unique<RowLockBatches>(queue, plan, monitor, std::move(callbacks));
+std::unique_ptr<Claims> row_lock_batches(const ClaimContext& context) {
+    return std::make_unique<RowLockBatches>(context);
 }
 
 } // namespace rowq::detail::claim

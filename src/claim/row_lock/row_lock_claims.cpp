@@ -1,12 +1,9 @@
 // The row-lock claim strategy. A transaction locks the row, stays open while the handler runs, and
 // commits with the settlement.
-#include "claim/row_lock/row_lock_claims.hpp"
-
 #include "claim/row_lock/row_locks.hpp"
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
-#include <mutex>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -17,15 +14,12 @@ namespace {
 
 class RowLockClaims final : public SessionClaims {
 public:
-    RowLockClaims(
-        const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-        ClaimCallbacks callbacks)
-        : queue_(queue), monitor_(monitor), callbacks_(std::move(callbacks)), locks_(queue, plan) {}
+    using SessionClaims::SessionClaims;
 
     ClaimResult claim(const ClaimRequest& request) override;
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, const ClaimRequest& request) override;
-    void settle_now(ClaimedJob& held, const Settlement& settlement) override;
+    void settle_now(FinishedJob& finished) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view group) override { locks_.wake(group); }
     void poll_all_groups() override { locks_.poll_all_groups(); }
@@ -36,17 +30,12 @@ private:
         const Effects& effects, LockWaitWarning& warning);
     [[nodiscard]] ClaimResult to_jobs(RowLocks::Locked locked, WatchedSession session);
 
-    const Queue& queue_;
-    DisconnectMonitor& monitor_;
-    ClaimCallbacks callbacks_;
-    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    RowLocks locks_;
+    RowLocks locks_{queue_, cursor_, group_cursor_};
 };
 
 // Claims at most one job, because each job in flight needs its own transaction.
 ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
-    WatchedSession session(
-        queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
+    auto session = acquire(request.stop);
     auto locked = locks_.lock(*session, request.scope);
     return to_jobs(std::move(locked), std::move(session));
 }
@@ -76,7 +65,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     WatchedSession session;
     db::RunResult claimed;
     if (kind == Outcome::Kind::retry) locks_.wake("");
-    auto scan = locks_.begin(request.scope);
+    Scan scan(cursor_, request.scope);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
         session = static_cast<SessionClaim&>(*finished.held).take_session(queue_, kind);
@@ -96,15 +85,17 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     if (!conflict) locked.rows = locks_.read(claimed.results, scan);
     const bool all_groups = queue_.table.all_groups();
     if (locked.rows.empty() &&
-        (conflict || scan.after() || all_groups)) { // due rows may remain at the head
-        scan.ended();
+        (conflict || scan.is_partial() || all_groups)) { // due rows may remain at the head
+        scan.finish({}, false);
         const bool holds_group = !conflict && claimed.results.front().rows() > 0;
         locked = locks_.lock(*session, request.scope, 1, all_groups && !conflict && !holds_group);
     }
     return to_jobs(std::move(locked), std::move(session));
 }
 
-void RowLockClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
+void RowLockClaims::settle_now(FinishedJob& finished) {
+    ClaimedJob& held = *finished.held;
+    const Settlement& settlement = finished.settlement;
     auto session = static_cast<SessionClaim&>(held).take_session(queue_, settlement.kind);
     const auto calls = settlement_calls(queue_, held.content, settlement);
     if (calls.empty()) return session->rollback();
@@ -158,10 +149,8 @@ void RowLockClaims::release(ClaimedJob& held, bool) {
 
 } // namespace
 
-std::unique_ptr<Claims> row_lock_claims(
-    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-    ClaimCallbacks callbacks) {
-    return std::make_unique<RowLockClaims>(queue, plan, monitor, std::move(callbacks));
+std::unique_ptr<Claims> row_lock_claims(const ClaimContext& context) {
+    return std::make_unique<RowLockClaims>(context);
 }
 
 } // namespace rowq::detail::claim

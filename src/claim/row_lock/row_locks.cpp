@@ -10,10 +10,12 @@
 
 namespace rowq::detail::claim {
 
-RowLocks::RowLocks(const Queue& queue, const Plan& plan) : queue_(queue), plan_(plan) {
-    if (const auto* method = std::get_if<Plan::GroupThenHead>(&plan.method))
+RowLocks::RowLocks(
+    const Queue& queue, SharedClaimCursor& cursor, std::optional<RoundRobinCursor>& groups)
+    : queue_(queue), cursor_(cursor), group_cursor_(groups) {
+    if (const auto* method = std::get_if<Plan::GroupThenHead>(&plan_.method))
         group_cursor_.emplace(queue, method->groups);
-    if (const auto* method = std::get_if<Plan::GroupWithHead>(&plan.method))
+    if (const auto* method = std::get_if<Plan::GroupWithHead>(&plan_.method))
         group_cursor_.emplace(queue, method->groups);
 }
 
@@ -31,7 +33,7 @@ ClaimCalls RowLocks::calls(const Scan& scan, std::size_t n) {
 RowLocks::Locked RowLocks::lock(
     db::Connection& session, const Scope& scope, std::size_t n, bool in_transaction) {
     for (;;) {
-        auto scan = cursor_.begin(scope);
+        Scan scan(cursor_, scope);
         bool full_scan = true;
         const auto try_lock = [&] {
             if (session.in_transaction() && !std::exchange(in_transaction, false))
@@ -47,7 +49,7 @@ RowLocks::Locked RowLocks::lock(
         };
         auto results = db::retry_on_conflict(
             queue_.database, [&] { return db::retry_on_moved_row(try_lock); });
-        if (results.back().rows() > 0 || !scan.after())
+        if (results.back().rows() > 0 || !scan.is_partial())
             return {read(results, scan, full_scan), full_scan};
     }
 }
@@ -163,7 +165,7 @@ RowLocks::Rows RowLocks::read(db::Results& results, Scan& scan, bool full_scan) 
         if (!queue_.name.empty()) row.content.queue = queue_.name;
         rows.push_back(std::move(row));
     }
-    if (!rows.empty()) scan.found(position_of(rows.back()));
+    if (!rows.empty()) scan.finish(position_of(rows.back()));
     return rows;
 }
 

@@ -4,7 +4,6 @@
 #include "claim/fifo/sequences.hpp"
 #include "claim/fifo/woken_groups.hpp"
 #include "claim/queue.hpp"
-#include "claim/shared_claim_cursor.hpp"
 #include "db/connection.hpp"
 
 #include <cstddef>
@@ -19,7 +18,8 @@ public:
     using Rows = SmallVector<ClaimedRow, 1>;
     using Plan = sql::RowLockPlan;
 
-    RowLocks(const Queue& queue, const Plan& plan);
+    RowLocks(
+        const Queue& queue, SharedClaimCursor& cursor, std::optional<RoundRobinCursor>& groups);
 
     [[nodiscard]] const Plan& plan() const noexcept { return plan_; }
     [[nodiscard]] bool takes_one_round_trip() const noexcept {
@@ -43,7 +43,6 @@ public:
         db::Connection& session, const Scope& scope, std::size_t n);
 
     // The separate steps of lock(), for a claim that shares a round trip with a settlement.
-    [[nodiscard]] Scan begin(const Scope& scope) { return cursor_.begin(scope); }
     [[nodiscard]] ClaimCalls calls(const Scan& scan, std::size_t n = 1);
     [[nodiscard]] Rows read(db::Results& results, Scan& scan, bool whole_queue = true);
 
@@ -76,9 +75,9 @@ private:
         db::Results& results) const;
 
     const Queue& queue_;
-    const Plan& plan_;
-    SharedClaimCursor cursor_{queue_, plan_.claim.after_cursor.has_value()};
-    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
+    const Plan& plan_ = std::get<Plan>(queue_.plan.claim);
+    SharedClaimCursor& cursor_;
+    std::optional<RoundRobinCursor>& group_cursor_;
     WokenGroups woken_;
 };
 

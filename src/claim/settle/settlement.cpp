@@ -31,27 +31,6 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
 
 } // namespace
 
-// Skips the claim if the settlement failed, because the subscription then backs off.
-std::optional<ClaimResult> SessionClaims::settle_and_claim(
-    FinishedJob finished, const ClaimRequest& request) {
-    if (!settled(std::move(finished))) return std::nullopt;
-    return claim(request);
-}
-
-bool SessionClaims::settled(FinishedJob finished) {
-    std::exception_ptr failure;
-    try {
-        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Kind::retry)
-            release(*finished.held, true);
-        else
-            settle_now(*finished.held, finished.settlement);
-    } catch (...) {
-        failure = std::current_exception();
-    }
-    finished.owner->settled(failure);
-    return failure == nullptr;
-}
-
 std::string_view event_name(Outcome::Kind kind) noexcept {
     return kind == Outcome::Kind::dead_letter ? "dead letter" : to_string(kind);
 }

@@ -11,21 +11,6 @@
 
 namespace rowq::detail::claim {
 
-// Base class for strategies that must settle on the connection that holds the claim. They commit
-// synchronously on the caller's thread.
-class SessionClaims : public Claims {
-public:
-    void settle(FinishedJob finished, bool) final {
-        static_cast<void>(settled(std::move(finished)));
-    }
-    std::optional<ClaimResult> settle_and_claim(
-        FinishedJob finished, const ClaimRequest& request) override;
-
-private:
-    [[nodiscard]] bool settled(FinishedJob finished);
-    virtual void settle_now(ClaimedJob& held, const Settlement& settlement) = 0; // throws Error
-};
-
 [[nodiscard]] std::string_view event_name(Outcome::Kind kind) noexcept;
 
 // Warns once that a settlement is blocked. The arguments must outlive it.

@@ -2,10 +2,9 @@
 // a list of ids is written "?1...".
 #include "sql/mysql/claim_plan.hpp"
 
+#include "sql/custom_sql.hpp"
 #include "sql/fifo.hpp"
-#include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
-#include "sql/mysql/chosen_rows.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
 #include "sql/strict_fifo.hpp"
@@ -60,9 +59,21 @@ LeasePlan::Guard lease_guard(const TableSql& t) {
         .limit_idle_time = t.statement("SET SESSION wait_timeout = " + std::to_string(seconds))};
 }
 
+struct ChosenRows {
+    Sql from; // the table, and a WHERE clause for the chosen rows that are claimable
+    Sql rank; // a row's position in the query's result
+};
+
+ChosenRows chosen_rows(const TableSql& t) {
+    const Sql list = Sql(Parameter::chosen_ids) + t.list_suffix(Role::id) + "...";
+    return {
+        t.name + where({t.id + " IN (" + list + ")", in_queue(t), is_claimable(t)}),
+        "FIELD(" + t.id + ", " + list + ")"};
+}
+
 // Like lock_due_rows(), for the rows that a custom claim query has chosen.
 Statement lock_chosen_rows(const TableSql& t) {
-    const auto chosen = mysql_chosen_rows(t);
+    const auto chosen = chosen_rows(t);
     return t.select(
         locked_columns(t),
         "(SELECT " + t.id + " AS rowq_id, " + chosen.rank + " AS rowq_rank FROM " + chosen.from +
@@ -101,9 +112,9 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
                                joined(order, ", ") + " LIMIT " + Parameter::limit + skip_locked);
 }
 
-// Locks due rows after the cursor. Compares column by column, because MySQL and MariaDB use no
-// index for a row comparison. Built even without a suitable index, since one may be added later.
-std::optional<Statement> lock_after_cursor(const TableSql& t) {
+// Empty if claims cannot start after a cursor. Compares column by column, because MySQL and MariaDB
+// use no index for a row comparison. Built even without a suitable index, since one may be added later.
+Sql is_after_cursor(const TableSql& t) {
     if (t.table.has_custom_claim()) return {};
     if (t.table.fifo() || t.nullable(t.table.order_role()) || t.nullable(Role::priority)) return {};
     Sql after;
@@ -114,7 +125,12 @@ std::optional<Statement> lock_after_cursor(const TableSql& t) {
                     ? greater
                     : "(" + greater + " OR " + name + " = " + cursor + " AND " + after + ")";
     }
-    return lock_due_rows(t, after);
+    return after;
+}
+
+std::optional<Statement> lock_after_cursor(const TableSql& t) {
+    const Sql after = is_after_cursor(t);
+    return after.empty() ? std::nullopt : std::optional(lock_due_rows(t, after));
 }
 
 // Returns an expression that tries to lock the FIFO group `rowq_group`. WEIGHT_STRING maps names
@@ -314,9 +330,87 @@ SequencePlan sequence_plan(const TableSql& t) {
     return plan;
 }
 
+// Selects due rows whose advisory lock is free, with their lock names. The limit should be small,
+// because the server reads all of these rows before it tries the first lock.
+Sql select_free_keys(const TableSql& t, const Sql& range) {
+    Sql from = t.hinted(t.claim_index().index) + where({range, in_queue(t), is_claimable(t)});
+    Sql order = t.claim_order();
+    if (t.table.has_custom_claim()) {
+        const auto chosen = chosen_rows(t);
+        from = chosen.from;
+        order = chosen.rank;
+    }
+    return "SELECT " + t.id + " AS rowq_id, " + t.lock_key() + " AS rowq_key, " +
+           mysql_lock_name(t) + " AS rowq_lock FROM " + from +
+           " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " + order + " LIMIT " +
+           Parameter::limit;
+}
+
+// Finds the first row whose advisory lock and row lock can both be taken, and that is then still
+// due under the same key. If the row is unavailable, its advisory lock is released immediately.
+// Uses SELECT .. INTO because SET would lock every row that it reads.
+Statement lock_first_free_key(const TableSql& t, const Sql& range) {
+    const auto& custom = t.table.key_lock();
+    const Sql same_key = "CAST(" + t.lock_key() + " AS binary) = rowq_key";
+    return t.statement(
+        "SELECT rowq_id, rowq_lock FROM (" + select_free_keys(t, range) +
+        ") AS rowq_due WHERE CASE WHEN " +
+        custom_lock(t.dialect, custom.lock, "rowq_lock", "GET_LOCK(rowq_lock, 0) = 1") +
+        " THEN COALESCE((SELECT 1 FROM " + t.name +
+        where({t.id + " = rowq_id", same_key, in_queue(t), is_claimable(t)}) + skip_locked + "), " +
+        unlock_in_claim(t.dialect, custom.unlock, "RELEASE_LOCK(rowq_lock)") +
+        ") END LIMIT 1 INTO @rowq_id, @rowq_lock");
+}
+
+// Claims the first due job whose advisory lock is free. Always returns one row: even if the update
+// made the job disappear from a view, the caller needs the lock name to release it.
+ClaimQuery claim_free_key(const TableSql& t, bool counts, const Sql& range = {}) {
+    std::string found = t.id + " = @rowq_id";
+    std::vector setup{Statement("SET @rowq_id = NULL"), lock_first_free_key(t, range)};
+    if (counts) {
+        const Sql guard = is_not_last_attempt(t);
+        setup.push_back(t.statement(
+            "UPDATE " + t.name + " SET " + t.set_next_attempt() + where({found, guard})));
+        if (!guard.empty()) found += " AND ROW_COUNT() = 1";
+    }
+    auto columns = t.with_sort_key(t.job_columns(counts));
+    columns.insert(
+        columns.begin(), {"CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END", Output::lock});
+    return {
+        setup, t.select(columns, "(SELECT 1) AS rowq_one LEFT JOIN " + t.name + " ON " + found)};
+}
+
+// Explains an empty claim. Selects `limit` if due jobs with free lock keys remain, so the claim
+// lost a race and should be retried; 1 if all due jobs have locked keys; 0 if no job is due.
+Statement count_key_candidates(const TableSql& t, const Sql& range = {}) {
+    return t.statement(
+        "SELECT CASE WHEN EXISTS (" + select_free_keys(t, range) + ") THEN " + Parameter::limit +
+            " ELSE EXISTS (SELECT 1 FROM " + t.hinted_if_skewed(t.claim_index()) +
+            where({range, in_queue(t), is_claimable(t)}) + ") END",
+        {Output::seen});
+}
+
+AdvisoryPlan advisory_plan(const TableSql& t) {
+    const auto& custom = t.table.key_lock().unlock;
+    AdvisoryPlan::FilterFreeKeys method{count_key_candidates(t)};
+    if (const Sql after = is_after_cursor(t); !after.empty()) {
+        method.claim_after = claim_free_key(t, t.has(Role::attempt), after);
+        method.count_after = count_key_candidates(t, after);
+    }
+    AdvisoryPlan plan{
+        .claim = claim_free_key(t, t.has(Role::attempt)),
+        .method = method,
+        .unlock = custom.empty() ? t.statement("DO RELEASE_LOCK(" + Parameter::lock + ")")
+                                 : custom_unlock(t.dialect, custom)};
+    if (t.has(Role::attempt))
+        plan.two_steps = AdvisoryPlan::TwoSteps{
+            claim_free_key(t, false), update_claimed_row(t, {t.set_next_attempt()})};
+    return plan;
+}
+
 ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
     if (t.uses(ClaimStrategy::lease)) return lease_plan(t);
-    if (t.uses(ClaimStrategy::advisory)) return mysql_advisory_plan(t);
+    if (t.uses(ClaimStrategy::advisory)) return advisory_plan(t);
     RowLockPlan plan{{claim_setup(t), lock_due_rows(t)}};
     if (row_lock_cursor) plan.claim.after_cursor = lock_after_cursor(t);
     if (t.table.all_groups()) {
@@ -352,8 +446,24 @@ QueuePlan mysql_plan(const TableSql& t, bool row_lock_cursor) {
         mysql::claim_plan(t, row_lock_cursor), settlement_plan(t),
         inspection_plan(t, mysql::due_queues(t))};
     if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = mysql::settle_by_list(t);
+    if (!mysql::is_after_cursor(t).empty())
+        plan.probe = ProbePlan{t.select(
+            t.with_sort_key({{t.id, Output::id}}),
+            t.hinted(t.claim_index().index) + where({in_queue(t), is_claimable(t)}) + " ORDER BY " +
+                t.claim_order() + " LIMIT " + Parameter::limit)};
     if (t.table.has_ordered_batches()) plan.sequences = mysql::sequence_plan(t);
     return plan;
+}
+
+// MySQL's lock names have at most 64 characters, ignore case and do not support all of Unicode, so
+// any name that is not short, lower-case ASCII is hashed. Keep this expression small: the server
+// plans every copy of it again for each claim.
+std::string mysql_lock_name(const TableSql& t) {
+    // The database name and the key may have different character sets.
+    const std::string name =
+        "CONVERT(CONCAT(" + mysql_database(t.table) + ", '.', " + t.lock_key() + ") USING utf8mb4)";
+    return "CASE WHEN CAST(" + name + " AS binary) = LEFT(LOWER(CONVERT(" + name +
+           " USING ascii)), 64) THEN " + name + " ELSE SHA2(" + name + ", 256) END";
 }
 
 } // namespace rowq::detail::sql

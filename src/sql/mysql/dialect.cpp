@@ -6,7 +6,6 @@
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
 #include "sql/failure_columns.hpp"
-#include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim_plan.hpp"
 #include "sql/recommended_indexes.hpp"

@@ -2,8 +2,8 @@
 // table lock. Where it is off, the queries list the sessions that could be the holder.
 #include "sql/job_locks.hpp"
 
-#include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
+#include "sql/mysql/claim_plan.hpp"
 
 namespace rowq::detail::sql {
 

@@ -50,12 +50,26 @@ RowChange change_by_claim(const TableSql& t) {
 // Returns the SELECT of a claim's candidates.
 using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& locking);
 
+bool can_resume(const TableSql& t) {
+    return !t.table.fifo() && !t.nullable(Role::priority) && !t.nullable(Role::order_by) &&
+           !t.table.serializes_keys() && !t.table.reads_by_key() && !t.table.has_custom_claim() &&
+           !t.table.bucketed();
+}
+
+ProbePlan probe_plan(const TableSql& t) {
+    const auto columns = t.with_sort_key({{t.id, Output::id}});
+    const std::string table = "CAST(" + literal(t.name) + " AS regclass)";
+    return {
+        t.statement(postgres_due_rows(t, expressions(columns), ""), outputs(columns)),
+        t.statement(
+            "SELECT CAST(sum(pg_stat_get_xact_tuples_returned(indexrelid)) AS bigint) FROM pg_index WHERE indrelid = ANY(ARRAY(SELECT relid FROM pg_partition_tree(" +
+            table + ")) || " + table + ")")};
+}
+
 // Calls `claim` to build a claim from the queue's head and, if possible, one from a cursor.
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
     if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
-    if (t.nullable(Role::priority) || t.nullable(Role::order_by) || t.table.serializes_keys() ||
-        t.table.reads_by_key() || t.table.has_custom_claim() || t.table.bucketed())
-        return {{}, claim(postgres_due_rows)};
+    if (!can_resume(t)) return {{}, claim(postgres_due_rows)};
     return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
 }
 
@@ -239,6 +253,7 @@ QueuePlan postgres_plan(TableSql t) {
     QueuePlan plan{
         postgres::claim_plan(t), postgres_settlement_plan(t),
         inspection_plan(t, select_due_queues(t, queues), row_columns)};
+    if (postgres::can_resume(t)) plan.probe = postgres::probe_plan(t);
     if (t.table.has_ordered_batches())
         plan.sequences = postgres_sequence_plan(t, t.lock_or_skip(postgres::change_by_claim(t)));
     return plan;

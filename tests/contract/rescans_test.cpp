@@ -1,0 +1,93 @@
+// Claims do not read a long head of finished or waiting jobs again and again, yet miss no job in it.
+#include "base/value_conversions.hpp"
+#include "support/claiming.hpp"
+#include "support/matrix.hpp"
+#include "support/old_snapshot.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace rowq::test { namespace {
+
+long long median_count(std::vector<long long> counts) {
+    std::ranges::sort(counts);
+    return counts[counts.size() / 2];
+}
+
+class FinishedHead : public QueueTest {};
+ROWQ_CASES(FinishedHead, cases_of(Server::postgres));
+
+TEST_P(FinishedHead, is_not_read_by_claims_and_hides_no_job) {
+    if (session().number("SHOW server_version_num") < 150000) GTEST_SKIP() << "needs PostgreSQL 15";
+    long long id = 100'000;
+    OldSnapshot snapshot(database(), id);
+    const auto late = database().connect();
+    late->run("BEGIN");
+    insert(*late, {.id = ++id});
+
+    auto worker = broker();
+    worker.subscribe(jobs().where(OldSnapshot::counting), "q", [](const std::string&) {})
+        .workers(2);
+    worker.start();
+    std::size_t acks = 0;
+    const auto runs = [&] { return eventually_settled(Outcome::Kind::ack, ++acks); };
+    const auto entries_per_claim = [&] {
+        std::vector<long long> entries;
+        while (entries.size() < 31 && !HasFailure()) {
+            add({.id = ++id});
+            worker.wake("jobs");
+            EXPECT_TRUE(runs());
+            entries.push_back(snapshot.entries());
+        }
+        return entries.empty() ? 0 : median_count(entries);
+    };
+    ASSERT_TRUE(eventually([&] { return entries_per_claim() < 2'000; })) << snapshot.entries();
+
+    late->run("COMMIT");
+    EXPECT_TRUE(runs()) << "a late commit";
+    add({.id = ++id, .due = "2019-01-01 00:00:00"});
+    EXPECT_TRUE(runs()) << "a backdated job";
+    add({.id = ++id, .priority = -1});
+    EXPECT_TRUE(runs()) << "an urgent job";
+    EXPECT_LT(entries_per_claim(), 2'000);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+// claim_cursor_test.cpp covers the other databases.
+class WaitingHead : public QueueTest {};
+ROWQ_CASES(WaitingHead, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::advisory && c.server != Server::postgres &&
+                      c.server != Server::sqlite;
+           }));
+
+TEST_P(WaitingHead, is_not_read_by_each_claim_and_runs_when_its_key_is_free) {
+    insert_range(session(), 1, 30'100);
+    session().run("UPDATE jobs SET account = id % 2 WHERE id <= 30000");
+    Claiming holder(database(), jobs()), claims(database(), jobs(), "q", 2);
+    auto first = holder.next(), second = holder.next();
+    const detail::sql::Statement status("SHOW SESSION STATUS LIKE 'Handler_read_next'");
+    const auto rows_read = [&] {
+        return detail::as_integer(
+                   detail::query::fetch(claims.queue().database, status, {}).at(0, 1))
+            .value_or(0);
+    };
+    std::vector<long long> rows;
+    for (int id = 30'001; id <= 30'041; ++id) {
+        const auto before = rows_read();
+        auto claimed = claims.send({});
+        ASSERT_EQ(claimed.rows.size(), 1U);
+        ASSERT_EQ(id_of(claimed.rows.front()), std::to_string(id));
+        claims.settle(std::move(claimed.rows.front()));
+        rows.push_back(rows_read() - before);
+    }
+    EXPECT_GT(rows.front(), 29'000);
+    EXPECT_LT(median_count(rows), 100);
+
+    holder.settle(std::move(first));
+    for (auto held = claims.next(); id_of(held) != "3"; held = claims.next()) {
+        ASSERT_NE(held, nullptr);
+        claims.settle(std::move(held));
+    }
+}
+
+}} // namespace rowq::test

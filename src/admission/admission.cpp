@@ -52,8 +52,10 @@ void append(ClaimResult& all, ClaimResult part) {
 }
 
 // A name that is not valid text would make the statement fail.
+bool is_invalid_name(const Id& name) { return !is_text_id(std::get<std::string>(name)); }
+
 std::string list_of_names(const claim::Queue& queue, std::vector<Id> names) {
-    std::erase_if(names, [](const Id& name) { return !is_text_id(std::get<std::string>(name)); });
+    std::erase_if(names, is_invalid_name);
     return names.empty() ? std::string() : queue.dialect.list_of(names);
 }
 
@@ -322,7 +324,8 @@ Admission::Draft Admission::begin(const Request& request) {
     std::vector<Id> names(draft.excluded.begin(), draft.excluded.end());
     auto& scope = draft.request.scope;
     if (queue_.table.all_groups()) {
-        scope.excluded_groups = list_of_names(queue_, std::move(names));
+        std::erase_if(names, is_invalid_name);
+        scope.excluded_groups = std::move(names);
     } else if (!names.empty()) {
         names.insert(names.end(), request.exclusions.keys.begin(), request.exclusions.keys.end());
         scope.excluded_keys = list_of_names(queue_, std::move(names));

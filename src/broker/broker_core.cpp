@@ -2,7 +2,7 @@
 #include "broker/broker_core.hpp"
 
 #include "broker/signal_guard.hpp"
-#include "claim/callback_scope.hpp"
+#include "claim/cancellation.hpp"
 #include "claim/open_queue.hpp"
 #include "consume/inbox.hpp"
 #include "control/registry.hpp"

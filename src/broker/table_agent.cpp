@@ -312,7 +312,7 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
 
 void TableAgent::collect_counters() {
     for (auto* consumer : consumers_) {
-        const auto counted = consumer->counters().take();
+        const auto counted = consumer->reporter().take_counters();
         if (counted != control::Counters{}) unreported_[consumer->config().queue] += counted;
     }
 }

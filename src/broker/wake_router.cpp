@@ -104,7 +104,7 @@ void WakeRouter::wake_channel(std::string_view channel, std::string_view queue) 
 void WakeRouter::wake(std::string_view table, std::string_view queue) const {
     const std::pair<std::string_view, std::string_view> all(table, ""), first(table, queue);
     if (const auto found = queues_.find(all); found != queues_.end() && !queue.empty())
-        found->second->wake(queue);
+        found->second->wake();
     for (auto found = queues_.lower_bound(first); found != queues_.end(); ++found) {
         if (found->first.first != table) return;
         if (!queue.empty() && found->first.second != queue) return;

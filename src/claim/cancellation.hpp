@@ -1,13 +1,28 @@
 // Notifies a handler that it should stop or that its claim is lost.
 #pragma once
 
-#include "claim/callback_scope.hpp"
-
 #include <atomic>
 #include <mutex>
 #include <stop_token>
+#include <utility>
 
 namespace rowq::detail::claim {
+
+// Observers, settlement callbacks and stop callbacks run on threads that Broker::stop() waits for,
+// so stop() must not block while a CallbackScope is alive on the calling thread.
+class CallbackScope {
+public:
+    CallbackScope() noexcept : nested_(std::exchange(active_, true)) {}
+    ~CallbackScope() { active_ = nested_; }
+    CallbackScope(const CallbackScope&) = delete;
+    CallbackScope& operator=(const CallbackScope&) = delete;
+
+    [[nodiscard]] static bool active() noexcept { return active_; }
+
+private:
+    static inline thread_local bool active_ = false;
+    bool nested_;
+};
 
 // Shared between a job and everything that can cancel it. The stop source is created lazily,
 // because few handlers ask for a token. Thread safe.

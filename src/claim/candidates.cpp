@@ -12,40 +12,36 @@ Candidates::Candidates(
       run_(std::move(run)),
       inputs_(queue.inputs(scope)),
       position_(cursor ? std::move(*cursor) : Position{}),
-      next_(cursor ? Next::after_cursor : Next::first_range) {
+      resumes_(cursor.has_value()) {
     inputs_.cursor = &position_;
 }
 
 db::Result Candidates::next(std::int64_t limit) {
-    while (next_ != Next::end) {
-        if (next_ == Next::first || next_ == Next::after_cursor) {
-            auto rows = read(limit);
-            if (rows.rows() > 0) return rows;
-        } else {
-            next_ = find_range() ? Next::first : Next::end;
-        }
-    }
-    return {};
-}
-
-// Advances to the next priority; false if there is none. Without priorities there is one range.
-bool Candidates::find_range() {
-    if (!scan_.next_priority) return next_ == Next::first_range;
-    auto found = run_(query::bind(*scan_.next_priority, inputs_));
-    if (found.rows() == 0) return false;
-    position_.priority = std::move(found.at(0, 0));
-    return true;
-}
-
-db::Result Candidates::read(std::int64_t limit) {
     inputs_.limit = limit;
-    const auto& statement =
-        next_ == Next::after_cursor ? scan_.after_cursor.value() : scan_.from_head;
-    auto rows = run_(query::bind(statement, inputs_));
-    const std::size_t count = rows.rows();
-    if (count > 0) position_ = query::position_of(statement, rows, count - 1);
-    const bool more = static_cast<std::int64_t>(count) == limit;
-    next_ = more && scan_.after_cursor ? Next::after_cursor : Next::next_range;
+    for (;;) {
+        if (!resumes_ && scan_.next_priority) {
+            auto found = run_(query::bind(*scan_.next_priority, inputs_));
+            if (found.rows() == 0) return {};
+            position_.priority = std::move(found.at(0, 0));
+        } else if (!resumes_ && std::exchange(has_begun_, true)) {
+            return {};
+        }
+        const auto& statement = resumes_ ? scan_.after_cursor.value() : scan_.from_head;
+        auto rows = run_(query::bind(statement, inputs_));
+        resumes_ = std::cmp_equal(rows.rows(), limit) && scan_.after_cursor;
+        if (rows.rows() == 0) continue;
+        position_ = query::position_of(statement, rows, rows.rows() - 1);
+        return rows;
+    }
+}
+
+std::vector<ClaimedRow> Candidates::take(std::size_t n) {
+    std::vector<ClaimedRow> rows;
+    while (rows.size() < n) {
+        auto page = next(static_cast<std::int64_t>(n - rows.size()));
+        if (page.rows() == 0) break;
+        query::append_claimed(rows, scan_.from_head, std::move(page));
+    }
     return rows;
 }
 

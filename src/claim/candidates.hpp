@@ -22,22 +22,16 @@ public:
     // Returns up to `limit` rows with the columns of the scan, or no rows at the
     // end of the queue.
     [[nodiscard]] db::Result next(std::int64_t limit);
+    // Decodes the next `n` rows, or as many as are left.
+    [[nodiscard]] std::vector<ClaimedRow> take(std::size_t n);
 
 private:
-    [[nodiscard]] db::Result read(std::int64_t limit);
-    [[nodiscard]] bool find_range();
-
     const sql::CandidateScan& scan_;
     RunCall run_;
     Inputs inputs_;
     Position position_;
-    enum class Next {
-        first_range,
-        next_range,
-        first,
-        after_cursor,
-        end
-    } next_; // what to read next
+    bool resumes_; // the next page continues the range of position_
+    bool has_begun_ = resumes_;
 };
 
 } // namespace rowq::detail::claim

@@ -26,7 +26,14 @@ ClaimCursor::Use cursor_use(const sql::ClaimPlan& plan) {
 Claims::Claims(const ClaimContext& context)
     : queue_(context.queue),
       callbacks_(context.callbacks),
-      cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due) {}
+      cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due) {
+    const auto find_groups = [&](const auto& plan) {
+        if constexpr (requires { plan.groups; }) {
+            if (plan.groups) group_cursor_.emplace(queue_, *plan.groups);
+        }
+    };
+    std::visit(find_groups, queue_.plan.claim);
+}
 
 std::optional<ClaimResult> Claims::settle_and_claim(FinishedJob finished, const ClaimRequest&) {
     settle(std::move(finished), true);
@@ -64,7 +71,7 @@ std::unique_ptr<Claims> make_claims(const ClaimContext& context) {
     if (std::holds_alternative<sql::LeasePlan>(plan)) return lease_claims(context);
     if (std::holds_alternative<sql::AdvisoryPlan>(plan)) return advisory_claims(context);
     if (std::holds_alternative<sql::FileLockPlan>(plan)) return file_lock_claims(context);
-    return context.queue.batch > 1 ? row_lock_batches(context) : row_lock_claims(context);
+    return row_lock_claims(context);
 }
 
 } // namespace rowq::detail::claim

@@ -88,8 +88,7 @@ struct KeyShare {
 struct ClaimResult {
     SmallVector<std::unique_ptr<ClaimedJob>, 1> rows; // in claim order
     bool full = false;                                // more jobs may be due, so claim again
-    bool whole_queue = true; // false: only the FIFO groups passed to wake() were searched
-    bool blocked = false;    // jobs were skipped for locks that our in-flight jobs may hold
+    bool blocked = false; // jobs were skipped for locks that our in-flight jobs may hold
     // Set if due jobs were held back: claim again by this time.
     std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
 };
@@ -181,11 +180,8 @@ public:
     // ends. If `unstarted`, any attempt that the claim counted is refunded.
     virtual void release(ClaimedJob& held, bool unstarted) = 0;
 
-    // Call when a job may have been added or returned to the queue. Pass its FIFO group if known.
-    virtual void wake(std::string_view) { cursor_.request_rescan(); }
-
-    // Makes the next claim search all FIFO groups, not only those passed to wake().
-    virtual void poll_all_groups() {}
+    // Call when a job may have been added or returned to the queue.
+    void wake() { cursor_.request_rescan(); }
 
     // Makes the jobs of crashed workers pending again, where that takes a statement. Each claim does
     // this too, so call it only before looking for due jobs in another way. Throws Error.
@@ -208,7 +204,6 @@ protected:
 
 [[nodiscard]] std::unique_ptr<Claims> lease_claims(const ClaimContext& context);
 [[nodiscard]] std::unique_ptr<Claims> row_lock_claims(const ClaimContext& context);
-[[nodiscard]] std::unique_ptr<Claims> row_lock_batches(const ClaimContext& context);
 [[nodiscard]] std::unique_ptr<Claims> advisory_claims(const ClaimContext& context);
 [[nodiscard]] std::unique_ptr<Claims> file_lock_claims(const ClaimContext& context);
 

@@ -14,14 +14,10 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// On Citus, the handler's writes and the ack may be on different servers.
-void tie_ack_to_writes(
-    const Queue& queue, db::Connection& session, const Content& content, LockWaitWarning& warning) {
-    if (!queue.table.bucketed()) return;
-    const auto run = [&](const db::Call& call) {
-        return std::move(session.run(std::span(&call, 1), {.lock_wait = &warning}).front());
+RunCall run_on(db::Connection& session, LockWaitWarning& warning) {
+    return [&](const db::Call& call) {
+        return std::move(session.run({&call, 1}, {.lock_wait = &warning}).front());
     };
-    query::require_two_phase_commit(run, {queue.dialect, queue.table}, content.bucket);
 }
 
 // Runs the ack without committing. Throws if it changes no row, as when the claim was lost.
@@ -29,12 +25,9 @@ void ack(
     const Queue& queue, db::Connection& session, const Content& content,
     const LeaseTable::Tokens& tokens, LockWaitWarning& warning) {
     const db::Frame frame{.lock_wait = &warning};
-    const auto run = [&](const db::Call& call) {
-        return std::move(session.run(std::span(&call, 1), frame).front());
-    };
     const auto acked = [&](std::optional<Timestamp> token) {
         if (confirms_token(queue, {}))
-            return settle_with_custom_sql(queue, content, {}, *token, run);
+            return settle_with_custom_sql(queue, content, {}, *token, run_on(session, warning));
         return !changed_nothing(session.run(settlement_calls(queue, content, {}, token), frame));
     };
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
@@ -53,7 +46,7 @@ void ack_batch(
     std::span<const LeaseTable::Tokens> tokens, LockWaitWarning& warning) {
     std::vector<db::Call> calls;
     std::vector<std::size_t> first; // index of each job's first call
-    for (std::size_t i = 0; i < jobs.size() && !confirms_token(queue, {}); ++i) {
+    for (std::size_t i = 0; jobs.size() > 1 && i < jobs.size() && !confirms_token(queue, {}); ++i) {
         first.push_back(calls.size());
         const auto token = tokens[i].empty() ? std::nullopt : std::optional(tokens[i].front());
         for (auto& call : settlement_calls(queue, jobs[i].held->content, {}, token))
@@ -67,19 +60,15 @@ void ack_batch(
     }
 }
 
-void run_effects(
-    db::Connection& session, std::span<const FinishedJob> jobs, LockWaitWarning& warning) {
-    std::vector<db::Call> calls;
-    for (const auto& job : jobs) calls = effect_calls(job.settlement.effects, std::move(calls));
-    if (!calls.empty()) static_cast<void>(session.run(calls, {.lock_wait = &warning}));
-}
-
-// Releases a job of a batch that failed to commit, and returns the job's error. The job keeps its
-// attempt unless it is known to have caused the failure.
-Error release_from_batch(
+// Releases a job whose ack failed to commit with those of `size` jobs, and returns the job's error. The
+// job keeps its attempt unless it is known to have caused the failure.
+Error release_uncommitted(
     const Queue& queue, Claims& claims, ClaimedJob& held, const Error& cause, std::size_t size) {
     const Id& id = held.content.id;
-    Error error = cause.job_id() == id ? cause : queue.located(batch_error(cause, size), id);
+    Error error = cause;
+    if (cause.job_id() != id)
+        error = size == 1 ? settlement_error(queue, cause, Outcome::Kind::ack, id)
+                          : queue.located(batch_error(cause, size), id);
     const bool refund = error.code() == ErrorCode::batch_rolled_back ||
                         error.cause() == ErrorCause::conflict ||
                         error.cause() == ErrorCause::read_only;
@@ -105,75 +94,74 @@ void DetachedClaim::share_transaction(ClaimedJob& other) {
     ClaimedJob::share_transaction(other);
 }
 
-bool settle_with_writes(
-    const Queue& queue, const ClaimCallbacks& callbacks, FinishedJob& finished,
-    const LeaseTable::Tokens& tokens,
-    const std::function<void(ClaimedJob&, bool unstarted)>& release) {
-    auto& held = static_cast<DetachedClaim&>(*finished.held);
-    if (!held.wrote()) return false;
-    if (finished.settlement.kind != Outcome::Kind::ack || finished.settlement.unstarted) {
-        held.pooled_transaction.reset();
-        return false;
-    }
-    bool conflict = false;
-    const auto failure = failure_of([&] {
-        try {
-            held.transaction->check_committable();
-            LockWaitWarning warning(callbacks, held.content.id, event_name(Outcome::Kind::ack));
-            auto& session = held.pooled_transaction->session();
-            tie_ack_to_writes(queue, session, held.content, warning);
-            ack(queue, session, held.content, tokens, warning);
-            run_effects(session, {&finished, 1}, warning);
-            held.pooled_transaction->commit();
-        } catch (const Error& error) {
-            conflict =
-                error.cause() == ErrorCause::conflict || error.cause() == ErrorCause::read_only;
-            if (error.job_id()) throw;
-            throw settlement_error(queue, error, Outcome::Kind::ack, held.content.id);
-        }
-    });
-    held.pooled_transaction.reset();
-    if (failure) static_cast<void>(failure_of([&] { release(held, conflict); }));
-    finished.held.reset();
-    finished.owner->settled(failure);
-    return true;
+DetachedClaims::DetachedClaims(const ClaimContext& context)
+    : Claims(context),
+      leases_(
+          queue_.table.strategy() == ClaimStrategy::lease
+              ? std::make_unique<LeaseSet>(context.runtime, queue_, callbacks_)
+              : nullptr),
+      outcomes_(context.settler, queue_, callbacks_, leases_.get()) {}
+
+void DetachedClaims::abandon() noexcept {
+    if (leases_) leases_->abandon();
+    outcomes_.abandon();
 }
 
-void settle_batch_with_writes(
-    const Queue& queue, const ClaimCallbacks& callbacks, Claims& claims,
-    std::vector<FinishedJob>& batch,
-    const std::function<LeaseTable::Tokens(ClaimedJob&)>& tokens_of) {
+void DetachedClaims::settle_all(std::span<FinishedJob> jobs, bool flush_now) {
+    if (std::ranges::any_of(jobs, [](const FinishedJob& job) { return job.held->wrote(); }))
+        commit_writes(jobs);
+    SmallVector<Settler::SettleQueue::Submission, 1> outcomes;
+    for (auto& job : jobs) {
+        if (!job.held) continue;
+        const auto lease = static_cast<DetachedClaim&>(*job.held).lease;
+        if (leases_ && job.held->wrote()) leases_->resume(lease); // see before_write_lock()
+        outcomes.push_back({std::move(job), lease});
+    }
+    if (!outcomes.empty()) outcomes_.add(outcomes, flush_now);
+}
+
+// Commits the handler's writes with the acks of all its jobs, or rolls them back. Moves the acked
+// jobs out of `batch`, and reports their results.
+void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
     std::unique_ptr<db::PooledTransaction> open; // rolls back unless committed
     std::size_t size = 0;
     std::vector<FinishedJob> acked;
+    std::vector<LeaseTable::Tokens> tokens;
+    std::vector<db::Call> effects;
     for (auto& job : batch) {
         auto& held = static_cast<DetachedClaim&>(*job.held);
         if (held.pooled_transaction) {
             open = std::move(held.pooled_transaction);
             size = held.transaction_size();
         }
-        if (acks_writes(job)) acked.push_back(std::move(job));
+        if (!acks_writes(job)) continue;
+        acked.push_back(std::move(job));
+        tokens.push_back(leases_ ? leases_->begin_settling(held.lease) : LeaseTable::Tokens());
     }
     if (acked.empty()) return;
-    std::erase_if(batch, [](const FinishedJob& job) { return !job.held; });
+    for (const auto& job : acked)
+        effects = effect_calls(job.settlement.effects, std::move(effects));
     const auto ran = db::capture_error([&] {
+        const ClaimedJob& first = *acked.front().held;
+        first.transaction->check_committable();
         if (acked.size() != size) throw incomplete_batch_error();
-        acked.front().held->transaction->check_committable();
-        std::vector<LeaseTable::Tokens> tokens;
-        for (const auto& job : acked) tokens.push_back(tokens_of(*job.held));
-        LockWaitWarning warning(callbacks, acked.front().held->content.id, "settling the batch");
-        tie_ack_to_writes(queue, open->session(), acked.front().held->content, warning);
-        ack_batch(queue, open->session(), acked, tokens, warning);
-        run_effects(open->session(), acked, warning);
+        LockWaitWarning warning(
+            callbacks_, first.content.id, size == 1 ? "ack" : "settling the batch");
+        auto& session = open->session();
+        // On Citus, the handler's writes and the ack may be on different servers.
+        if (queue_.table.bucketed())
+            query::require_two_phase_commit(
+                run_on(session, warning), {queue_.dialect, queue_.table}, first.content.bucket);
+        ack_batch(queue_, session, acked, tokens, warning);
+        if (!effects.empty()) static_cast<void>(session.run(effects, {.lock_wait = &warning}));
         open->commit();
         return db::Results();
     });
     open.reset();
     for (auto& job : acked) {
-        std::exception_ptr failure;
-        if (ran.error)
-            failure = std::make_exception_ptr(
-                release_from_batch(queue, claims, *job.held, *ran.error, size));
+        const auto failure = ran.error ? std::make_exception_ptr(release_uncommitted(
+                                             queue_, *this, *job.held, *ran.error, size))
+                                       : nullptr;
         if (!failure && job.held->sequence) ++job.held->sequence->acked;
         job.held.reset();
         job.owner->settled(failure);

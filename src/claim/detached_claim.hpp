@@ -3,7 +3,9 @@
 #pragma once
 
 #include "claim/claims.hpp"
-#include "claim/lease/lease_table.hpp"
+#include "claim/in_flight_locks.hpp"
+#include "claim/settle/group_commit_settler.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/database.hpp"
 
 #include <memory>
@@ -19,6 +21,7 @@ public:
     // The number of jobs in the transaction that this job opened.
     [[nodiscard]] std::size_t transaction_size() const noexcept { return 1 + sharing_.size(); }
 
+    LeaseTable::Number lease = 0; // 0 for a file lock
     std::unique_ptr<db::PooledTransaction>
         pooled_transaction; // acquired by the handler's first statement
 
@@ -30,23 +33,30 @@ private:
     std::vector<DetachedClaim*> sharing_; // valid until `transaction` is closed
 };
 
-// If the handler wrote something and acked, commits the writes and the ack atomically, reports the
-// result to the owner and returns true. Otherwise rolls back any writes and returns false, and the
-// caller must settle the job.
-//
-// `tokens` is empty if the job has no lease. `release` returns the job to the queue if the ack
-// fails.
-[[nodiscard]] bool settle_with_writes(
-    const Queue& queue, const ClaimCallbacks& callbacks, FinishedJob& finished,
-    const LeaseTable::Tokens& tokens,
-    const std::function<void(ClaimedJob&, bool unstarted)>& release);
+// Base class for the strategies whose jobs are DetachedClaims. An ack commits in the transaction of
+// its handler if that has written anything. The Settler commits all other outcomes.
+class DetachedClaims : public Claims {
+public:
+    explicit DetachedClaims(const ClaimContext& context);
 
-// Like settle_with_writes(), for a batch: commits its writes with all of its acks, or none of them.
-// Removes the jobs whose result it has reported; the caller must settle the rest. `tokens_of`
-// suspends the renewal of a job's lease and returns its tokens.
-void settle_batch_with_writes(
-    const Queue& queue, const ClaimCallbacks& callbacks, Claims& claims,
-    std::vector<FinishedJob>& batch,
-    const std::function<LeaseTable::Tokens(ClaimedJob&)>& tokens_of);
+    void settle(FinishedJob finished, bool flush_now) final {
+        settle_all({&finished, 1}, flush_now);
+    }
+    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) final {
+        settle_all(batch, flush_now);
+    }
+    void abandon() noexcept final;
+
+protected:
+    SkippedRows skipped_{queue_, callbacks_.error};
+    InFlightLocks in_flight_{cursor_};       // for file locks
+    const std::unique_ptr<LeaseSet> leases_; // null for file locks
+
+private:
+    void settle_all(std::span<FinishedJob> jobs, bool flush_now);
+    void commit_writes(std::span<FinishedJob> batch);
+
+    Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to the leases and locks
+};
 
 } // namespace rowq::detail::claim

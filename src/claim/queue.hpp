@@ -49,9 +49,9 @@ struct Scope {
     KeyFilter key = {}; // needs Queue::key_plans
     Bucket bucket = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
-    std::string excluded_keys = {};   // needs Table::excludes_keys()
-    std::string excluded_groups = {}; // needs Table::all_groups()
-    std::string chosen_ids = {};      // the only candidates, if Table::has_custom_claim()
+    std::string excluded_keys = {};       // needs Table::excludes_keys()
+    std::vector<Id> excluded_groups = {}; // needs Table::all_groups()
+    std::string chosen_ids = {};          // the only candidates, if Table::has_custom_claim()
     // The earliest end of the subscription's own leases. A claim takes over only leases that ended
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
@@ -121,7 +121,8 @@ struct Queue {
         inputs.bucket = scope.bucket;
         inputs.excluded = scope.excluded_jobs;
         inputs.partition_keys = scope.excluded_keys;
-        inputs.held_groups = scope.excluded_groups;
+        if (!scope.excluded_groups.empty())
+            inputs.held_groups = dialect.list_of(scope.excluded_groups);
         inputs.chosen_ids = scope.chosen_ids;
         inputs.oldest_lease = scope.oldest_lease;
         return inputs;

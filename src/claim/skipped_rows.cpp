@@ -63,7 +63,7 @@ bool is_rejected_update(const Queue& queue, const Error& error) {
 SkippedRows::SkippedRows(const Queue& queue, ErrorCallback report)
     : queue_(queue), report_(std::move(report)) {}
 
-void SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
+bool SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     constexpr std::chrono::seconds retry_delay{10};
     // Spaces out retries, so that thousands of unclaimable rows cannot starve the other jobs.
     constexpr std::chrono::milliseconds retry_spacing{100};
@@ -76,10 +76,11 @@ void SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     last_retry_at_ = std::max<Time>(now + retry_delay, last_retry_at_ + retry_spacing);
     auto& entry = entries_[id];
     entry.retry_at = last_retry_at_;
-    if (!cause || std::exchange(entry.reported, true)) return;
+    if (!cause || std::exchange(entry.reported, true)) return false;
     lock.unlock();
     const auto text = "the row cannot be claimed and is skipped for now: " + cause->text();
     if (report_) report_(queue_.located(Error(cause->code(), text, cause->details()), id));
+    return true;
 }
 
 std::vector<Id> SkippedRows::ids() const {

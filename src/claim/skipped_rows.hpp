@@ -24,8 +24,8 @@ public:
     SkippedRows(const Queue& queue, ErrorCallback report);
 
     // Skips the row until its next retry. Reports the first error of each row; there is none if a
-    // trigger silently ignored the update.
-    void add(const Id& id, const std::optional<Error>& cause);
+    // trigger silently ignored the update. Returns whether this was that first error.
+    bool add(const Id& id, const std::optional<Error>& cause);
 
     // The rows to skip now.
     [[nodiscard]] std::vector<Id> ids() const;

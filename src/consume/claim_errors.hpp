@@ -2,13 +2,13 @@
 #pragma once
 
 #include "claim/table_lock_gate.hpp"
-#include "consume/last_error.hpp"
 #include "consume/scheduler.hpp"
 
 #include <rowq/error.hpp>
 
 #include <atomic>
 #include <functional>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -36,14 +36,17 @@ public:
     void poll_failed(const Error& error);
 
     // Why the subscription cannot claim jobs; empty if it can.
-    [[nodiscard]] std::string current() const { return current_.text(); }
+    [[nodiscard]] std::string current() const;
 
 private:
+    void set_current(std::string_view text);
     void warn_about_long_table_lock() const;
 
     claim::TableLockGate& gate_;
     const Callbacks callbacks_;
-    LastError current_;
+    std::atomic<bool> failing_ = false; // lets a successful claim avoid the mutex
+    mutable std::mutex mutex_;          // guards current_
+    std::string current_;
     std::atomic<int> conflicts_{0}; // since the last successful claim
 };
 

@@ -277,10 +277,9 @@ bool Consumer::has_ended() const {
 }
 
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
-    if (claim.is_poll) claims_->poll_all_groups();
     if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
     claim.exclusions.keys = scheduler_.jobs().partitions().keys();
-    if (delivery_history_.update_exclusions(now, claim.exclusions)) claims_->wake("");
+    if (delivery_history_.update_exclusions(now, claim.exclusions)) claims_->wake();
 }
 
 // Claims jobs. If `settlement` is not null, sends it first, in the same round trip if possible.
@@ -296,10 +295,7 @@ Consumer::ClaimReply Consumer::send_claim(
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     claim_errors_.claim_succeeded();
     Scheduler::ClaimResult result{
-        .full = claimed->full,
-        .whole_queue = claimed->whole_queue,
-        .blocked = claimed->blocked,
-        .rescan_at = claimed->rescan_at};
+        .full = claimed->full, .blocked = claimed->blocked, .rescan_at = claimed->rescan_at};
     for (auto& held : claimed->rows) {
         result.bytes += size_in_bytes(held->content);
         result.jobs.push_back(
@@ -418,7 +414,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
     const bool frees_group = job.leave_group() && queue_.table.all_groups();
-    if (due_again || frees_group) wake_locked(job.content.queue, true);
+    if (due_again || frees_group) wake_locked(true);
     dispatch(now);
     unlock_and_release(lock);
 }
@@ -432,18 +428,18 @@ void Consumer::on_lost(const Id& id) {
     if (job && job->lost()) as_job(job).free_connection();
 }
 
-void Consumer::wake(std::string_view group) {
+void Consumer::wake() {
     const std::lock_guard lock(mutex_);
-    wake_locked(group, true);
+    wake_locked(true);
     dispatch(Time::clock::now());
 }
 
 // `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
-void Consumer::wake_locked(std::string_view group, bool may_be_early) {
+void Consumer::wake_locked(bool may_be_early) {
     if (may_be_early && queue_.table.has(Role::retry_after) &&
         queue_.database.kind() != db::Kind::sqlite)
         scheduler_.pacer().expect_clock_skew();
-    claims_->wake(queue_.table.ordered_by_key() ? "" : group); // "": search all partition keys
+    claims_->wake();
     scheduler_.wake();
 }
 
@@ -458,7 +454,7 @@ void Consumer::set_paused(bool paused, const admission::Admission::Names& groups
     if (!admission_.set_pauses(paused, groups)) return;
     const Time now = Time::clock::now();
     scheduler_.set_terms(admission_.terms(now));
-    if (!paused) wake_locked("", false);
+    if (!paused) wake_locked(false);
     if (has_claimed_ || paused != was_paused)
         dispatch(now); // or the broker may not have started yet
     unlock_and_release(lock);
@@ -543,7 +539,7 @@ void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
     const Time now = Time::clock::now();
     const Time expiry = delivery_history_.next_expiry();
     if (jobs_are_due || expiry <= now) {
-        wake_locked("", false);
+        wake_locked(false);
     } else if (workers_.lacks_free_worker(scheduler_.busy_workers())) {
         scheduler_.poll_found_nothing(epoch, now);
         scheduler_.pacer().poll_by(expiry);

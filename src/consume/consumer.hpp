@@ -58,8 +58,8 @@ public:
     void start();
     void wait_for_first_claim(std::chrono::milliseconds timeout);
 
-    // Call when new jobs may be due, to trigger a claim. `group` is their FIFO group, if known.
-    void wake(std::string_view group = "");
+    // Call when new jobs may be due, to trigger a claim.
+    void wake();
     void enable_adaptive_polling();
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     // `groups` are the paused FIFO groups of a subscription to all of them.
@@ -85,7 +85,6 @@ public:
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
     [[nodiscard]] admission::Admission& admission() noexcept { return admission_; }
-    [[nodiscard]] ActivityCounters& counters() noexcept { return counters_; }
 
     [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
     [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
@@ -135,7 +134,7 @@ private:
     void report_unless_stopping(const Error& error) const;
     [[nodiscard]] JobList started_jobs() const;
 
-    void wake_locked(std::string_view group, bool may_be_early);
+    void wake_locked(bool may_be_early);
     void dispatch(Time now) noexcept;         // needs the lock
     void signal_receivers(Time now) noexcept; // needs the lock
     bool rebalance(Time now) noexcept { return pool_ && pool_->rebalance(scheduler_, now); }
@@ -151,8 +150,7 @@ private:
     Inbox* const inbox_ = config_.options->inbox.get(); // null: workers call the handler
     BrokerContext context_;
     claim::Queue queue_;
-    ActivityCounters counters_;
-    Reporter reporter_{context_.observer, queue_, counters_};
+    Reporter reporter_{context_.observer, queue_};
     std::stop_source shutdown_;
     ClaimErrors claim_errors_;
     std::unique_ptr<claim::Claims> claims_;

@@ -68,10 +68,11 @@ bool DeliveryHistory::record_locked(
     if (lost_deadlock || decision.reason == Decision::Reason::failover ||
         (failure != nullptr && is_failover(job, *failure))) {
         last_pending_ = now;
+        has_pending_ = true;
         // The handler's writes are gone, so a job with a transaction has to run again.
-        pending_outcomes_.add(
-            job.id(), {job.fingerprint(), job.attempt(),
-                       job.has_transaction() ? std::nullopt : decision.outcome, decision.failure});
+        pending_outcomes_[job.id()] = {
+            job.fingerprint(), job.attempt(),
+            job.has_transaction() ? std::nullopt : decision.outcome, decision.failure};
         count_attempt(job, true, now); // the first `free_conflicts` reruns cost no attempt
         return decision.outcome.has_value();
     }
@@ -124,17 +125,30 @@ void DeliveryHistory::count_attempt(const Job& job, bool conflict, Time now) {
 }
 
 void DeliveryHistory::assign_attempt(Job& job) const {
-    if (counts_in_memory_) job.override_attempt(attempts_.used(job.id()) + 1);
+    if (!counts_in_memory_) return;
+    std::unique_lock lock(mutex_);
+    const auto& counts = recent_attempts_.contains(job.id()) ? recent_attempts_ : older_attempts_;
+    const int used = counts.contains(job.id()) ? counts.at(job.id()) : 0;
+    lock.unlock();
+    job.override_attempt(used + 1);
 }
 
-// Forgets a dead job too, so that it starts afresh after a redrive.
+// Forgets a dead job too, so that it starts afresh after a redrive. Counts do not expire, because
+// a retry may wait for hours behind a backlog. Another process may finish a job, so a count is
+// dropped after at least `max_jobs` other jobs have failed.
 void DeliveryHistory::update_attempt_count(const Job& job) {
     const auto& outcome = job.decision().outcome;
     if (!outcome || outcome->kind() == Outcome::Kind::snooze) return;
-    if (!is_retry(*outcome))
-        attempts_.forget(job.id());
-    else if (job.ran())
-        attempts_.set_used(job.id(), job.attempt());
+    constexpr std::size_t max_jobs = 250'000;
+    const std::lock_guard lock(mutex_);
+    if (!is_retry(*outcome)) {
+        recent_attempts_.erase(job.id());
+        older_attempts_.erase(job.id());
+    } else if (job.ran()) {
+        if (recent_attempts_.size() >= max_jobs)
+            older_attempts_ = std::exchange(recent_attempts_, {});
+        recent_attempts_[job.id()] = job.attempt();
+    }
 }
 
 void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {
@@ -161,21 +175,24 @@ bool DeliveryHistory::is_failover(const Job& job, const Error& error) const {
            pool->last_read_only() >= job.claimed_at();
 }
 
-std::optional<PendingOutcomes::Entry> DeliveryHistory::take_pending_outcome(const Job& job) {
-    if (pending_outcomes_.empty()) return std::nullopt;
+std::optional<PendingOutcome> DeliveryHistory::take_pending_outcome(const Job& job) {
+    if (!has_pending_) return std::nullopt;
     // Stored outcomes expire after this long: by then, other brokers have presumably taken the
     // jobs.
     std::chrono::milliseconds retention = std::chrono::seconds(30);
     if (queue_.table.strategy() == ClaimStrategy::lease) retention += queue_.lease;
     const auto* pool = queue_.database.pool();
     const Time read_only = pool != nullptr ? pool->last_read_only() : Time{};
-    if (std::max(last_pending_.load(), read_only) + retention < Time::clock::now())
+    const std::lock_guard lock(mutex_);
+    if (std::max(last_pending_, read_only) + retention < Time::clock::now())
         pending_outcomes_.clear();
-    auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
+    const auto pending = pending_outcomes_.extract(job.id());
+    has_pending_ = !pending_outcomes_.empty();
+    if (!pending || pending.mapped().fingerprint != job.fingerprint()) return std::nullopt;
     // If the application assigns ids, a first attempt may be a new job with the same id and data.
     const bool may_be_new = !queue_.table.find(Role::id)->generated && job.attempt() <= 1;
-    if (!pending || may_be_new || job.attempt() < pending->attempt) return std::nullopt;
-    return pending;
+    if (may_be_new || job.attempt() < pending.mapped().attempt) return std::nullopt;
+    return pending.mapped();
 }
 
 DeliveryHistory::History DeliveryHistory::take_history(const Job& job) {

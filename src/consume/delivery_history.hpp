@@ -2,14 +2,13 @@
 #pragma once
 
 #include "admission/terms.hpp"
-#include "consume/attempt_counts.hpp"
 #include "consume/job.hpp"
-#include "consume/pending_outcomes.hpp"
 #include "consume/redelivery_backoff.hpp"
 #include "consume/reporter.hpp"
 
 #include <atomic>
 #include <mutex>
+#include <unordered_map>
 #include <vector>
 
 namespace rowq::detail::consume {
@@ -20,6 +19,15 @@ namespace rowq::detail::consume {
 // Whether the database refused to postpone or dead-letter a job that was not even run. Claims then
 // skip that job for a while, because pausing all claims would starve the jobs behind it.
 [[nodiscard]] bool is_stuck(const Job& job, const Error& failure);
+
+// An outcome that a failover or deadlock rolled back. Locks do not survive a failover, so it cannot
+// simply be sent again. The job is claimed as usual, and the outcome replaces the call of its handler.
+struct PendingOutcome {
+    std::size_t fingerprint = 0; // the new primary may have given the id to a different job
+    int attempt = 0;
+    std::optional<Outcome> outcome; // empty: the handler must repeat this attempt
+    std::shared_ptr<const query::Failure> failure = {};
+};
 
 // Thread safe. While no job is being tracked, a successful built-in ack takes no lock.
 class DeliveryHistory {
@@ -40,7 +48,7 @@ public:
     // handler may also throw a read-only error that comes from another database.
     [[nodiscard]] bool is_failover(const Job& job, const Error& error) const;
     // The attempt and outcome of the job's previous delivery, if a failover or deadlock undid it.
-    [[nodiscard]] std::optional<PendingOutcomes::Entry> take_pending_outcome(const Job& job);
+    [[nodiscard]] std::optional<PendingOutcome> take_pending_outcome(const Job& job);
 
     // Gives the job its attempt number, if max_attempts needs one and the table has none.
     void assign_attempt(Job& job) const;
@@ -69,11 +77,12 @@ private:
     const claim::Queue& queue_;
     bool has_max_attempts_;
     bool counts_in_memory_ = has_max_attempts_ && !queue_.table.has(Role::attempt);
-    AttemptCounts attempts_;
     const Reporter& reporter_;
-    PendingOutcomes pending_outcomes_;
-    std::atomic<Time> last_pending_{Time{}}; // when a pending outcome was last added
-    mutable std::mutex mutex_;
+    mutable std::mutex mutex_;                                     // guards what follows
+    std::unordered_map<Id, int> recent_attempts_, older_attempts_; // if counts_in_memory_
+    std::map<Id, PendingOutcome> pending_outcomes_;
+    Time last_pending_{};                   // when a pending outcome was last added
+    std::atomic<bool> has_pending_ = false; // false: pending_outcomes_ is empty
     RedeliveryBackoff backoff_;
     std::shared_ptr<const query::ExcludedIds> excluded_;
     std::atomic<bool> active_ = false; // false: backoff_ is empty

@@ -110,13 +110,8 @@ Executor::MiddlewareResult Executor::call_middleware(std::span<Execution* const>
 }
 
 void Executor::call_handler(std::span<Execution* const> executions) const {
-    if (handler_.call_batch)
-        call_batch(executions);
-    else
-        call_single(*executions.front());
-}
-
-void Executor::call_single(Execution& execution) const {
+    if (handler_.call_batch) return call_batch(executions);
+    Execution& execution = *executions.front();
     if (const auto outcome = handler_.call(execution.delivery))
         execution.decision = Decision{outcome};
 }

@@ -49,7 +49,6 @@ private:
 
     [[nodiscard]] MiddlewareResult call_middleware(std::span<Execution* const> executions) const;
     void call_handler(std::span<Execution* const> executions) const;
-    void call_single(Execution& execution) const;
     void call_batch(std::span<Execution* const> executions) const;
 
     db::OwningProcess process_;

@@ -1,13 +1,42 @@
 #include "consume/job.hpp"
 
 #include "consume/completer.hpp"
-#include "consume/pending_outcomes.hpp"
 
 #include <algorithm>
 #include <exception>
 #include <utility>
 
 namespace rowq::detail::consume {
+
+namespace {
+
+struct HashColumnValue {
+    template <class T>
+    std::size_t operator()(const T& value) const {
+        return std::hash<T>()(value);
+    }
+    std::size_t operator()(const Timestamp& time) const {
+        return (*this)(time.time_since_epoch().count());
+    }
+    std::size_t operator()(const Bytes& bytes) const {
+        return (*this)(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+    }
+};
+
+std::size_t fingerprint_of(const Content& content) {
+    const HashColumnValue hash;
+    std::size_t result =
+        content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
+    const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
+    mix(hash(content.stamp));
+    mix(hash(content.headers));
+    mix(hash(content.queue));
+    mix(hash(content.partition_key));
+    for (const auto& value : content.row) mix(std::visit(hash, value));
+    return result;
+}
+
+} // namespace
 
 Job::Job(
     std::unique_ptr<claim::ClaimedJob> held, const Table& table, std::weak_ptr<Completer> completer)

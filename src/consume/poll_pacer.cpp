@@ -31,16 +31,14 @@ void PollPacer::claim_was_full() noexcept {
     state_ = State::active;
 }
 
-void PollPacer::claim_was_short(
-    Time now, WakeEpoch epoch, double jitter, bool whole_queue) noexcept {
+void PollPacer::claim_was_short(Time now, WakeEpoch epoch, double jitter) noexcept {
     failures_ = 0;
     full_claims_ = 0;
     concurrency_ = 1;
     const bool woken = epoch != epoch_;
     state_ = woken ? State::active : State::idle;
     if (!woken && std::exchange(expects_skew_, false)) wait_ = std::min(interval_, min_wait);
-    const auto next = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
-    next_poll_ = whole_queue ? next : std::min(next_poll_, next);
+    next_poll_ = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
     if (!woken) wait_ = wait_ < interval_ / 2 ? wait_ * 2 : interval_;
 }
 

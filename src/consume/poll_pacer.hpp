@@ -39,18 +39,13 @@ public:
     // The earliest time for another claim; Time::max() if a pending claim has to finish first.
     [[nodiscard]] Time next_claim(std::size_t pending_claims = 0) const noexcept;
 
-    // Whether the poll interval has passed since the last claim that searched the whole queue.
-    [[nodiscard]] bool poll_is_due(Time now) const noexcept { return now >= next_poll_; }
-
     // Read before a claim and passed to claim_was_short(), so that a wake-up in between is not
     // lost.
     [[nodiscard]] WakeEpoch epoch() const noexcept { return epoch_; }
 
     void found_jobs() noexcept;
     void claim_was_full() noexcept;
-    // A claim that searched only some FIFO groups (!whole_queue) does not postpone the next poll.
-    void claim_was_short(
-        Time now, WakeEpoch epoch, double jitter, bool whole_queue = true) noexcept;
+    void claim_was_short(Time now, WakeEpoch epoch, double jitter) noexcept;
     void claim_failed(Time now, double jitter) noexcept;
     // Like claim_failed(), for a table lock or a conflict: the backoff does not grow.
     void claim_was_contended(Time now, double jitter) noexcept;

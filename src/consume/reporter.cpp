@@ -1,5 +1,7 @@
 #include "consume/reporter.hpp"
 
+#include "consume/retry_policy.hpp"
+
 #include <fmt/format.h>
 
 namespace rowq::detail::consume {
@@ -15,8 +17,27 @@ void Reporter::report(Event event, const Job* job) const {
         event.wait_time = job->wait_time();
         if (event.kind != Event::Kind::started) event.run_time = job->run_time();
     }
-    counters_.count(event);
+    if (event.kind == Event::Kind::started || event.kind == Event::Kind::settled) count(event);
     observer_.on(event);
+}
+
+void Reporter::count(const Event& event) const {
+    const std::lock_guard lock(mutex_);
+    if (event.outcome == ack() || event.outcome == drop()) ++counters_.succeeded;
+    if (event.outcome && is_retry(*event.outcome)) ++counters_.retried;
+    if (event.outcome == dead_letter()) ++counters_.dead;
+    if (event.kind != Event::Kind::started) return;
+    ++counters_.started;
+    if (!event.wait_time) return;
+    const auto wait = std::chrono::round<std::chrono::milliseconds>(*event.wait_time).count();
+    ++counters_.waits;
+    counters_.total_wait_ms += wait;
+    counters_.max_wait_ms = std::max(counters_.max_wait_ms, wait);
+}
+
+control::Counters Reporter::take_counters() const {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(counters_, {});
 }
 
 void Reporter::warn(std::string_view text, const Job* job) const {

@@ -2,12 +2,13 @@
 #pragma once
 
 #include "claim/queue.hpp"
-#include "consume/activity_counters.hpp"
 #include "consume/job.hpp"
+#include "control/shared_state.hpp"
 
 #include <rowq/observer.hpp>
 
 #include <exception>
+#include <mutex>
 #include <optional>
 #include <string_view>
 
@@ -17,8 +18,8 @@ namespace rowq::detail::consume {
 // lock held, because the observer may call back into the broker.
 class Reporter {
 public:
-    Reporter(Observer& observer, const claim::Queue& queue, ActivityCounters& counters) noexcept
-        : observer_(observer), queue_(queue), counters_(counters) {}
+    Reporter(Observer& observer, const claim::Queue& queue) noexcept
+        : observer_(observer), queue_(queue) {}
 
     void report(Event event, const Job* job = nullptr) const;
     void warn(std::string_view text, const Job* job = nullptr) const;
@@ -29,10 +30,16 @@ public:
         const std::exception_ptr& exception, std::string_view operation,
         const std::optional<Id>& job = std::nullopt) const;
 
+    // Returns the events since the last call, for the per-minute counters in the control tables.
+    [[nodiscard]] control::Counters take_counters() const;
+
 private:
+    void count(const Event& event) const;
+
     Observer& observer_;
     const claim::Queue& queue_;
-    ActivityCounters& counters_;
+    mutable std::mutex mutex_; // guards counters_
+    mutable control::Counters counters_;
 };
 
 } // namespace rowq::detail::consume

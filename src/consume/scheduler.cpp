@@ -173,7 +173,6 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
     constexpr std::chrono::microseconds no_wait{0};
     return {
         .limit = limit,
-        .is_poll = pacer_.poll_is_due(now),
         .chained = chained,
         .isolated = poison_.isolating(now),
         .suspect_threshold = poison_.suspect_threshold(now),
@@ -250,7 +249,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     if (result.full || admitted < jobs.size())
         pacer_.claim_was_full();
     else
-        pacer_.claim_was_short(now, claim.epoch, jitter(), result.whole_queue);
+        pacer_.claim_was_short(now, claim.epoch, jitter());
     rescan_pending_ = result.rescan_at.has_value();
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
 }
@@ -350,7 +349,7 @@ void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Ti
 void Scheduler::task_finished(
     const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time) {
     --busy_workers_;
-    for (const auto& job : jobs) jobs_.defer_if_running(*job);
+    handed_over(jobs);
     if (handler_time) prefetch_.record_run(*handler_time);
     if (config_.drains && has_no_work()) pacer_.wake();
 }

@@ -57,7 +57,6 @@ public:
     // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
     struct Claim {
         std::size_t limit = 1;
-        bool is_poll = false;  // search all FIFO groups, not only those that were notified
         bool chained = false;  // shares its round trip with a settlement
         bool isolated = false; // no other job is running or ready, so a suspect may run
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
@@ -86,7 +85,6 @@ public:
         JobList jobs = {};                  // in claim order
         std::size_t bytes = 0;              // total size of the jobs
         bool full = false;                  // more jobs may be due
-        bool whole_queue = true;            // false: only notified FIFO groups were searched
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
         std::optional<Time> rescan_at = {}; // due jobs were held back: claim again by then
         JobList rejected = {};              // claimed too, but to be released

@@ -54,10 +54,8 @@ struct StatementList {
         add_all(n, p.lock_rows, p.update, p.read_tokens);
     }
     void add(Name n, const LeasePlan::Guard& p) { add_all(n, p.lock, p.unlock, p.limit_idle_time); }
-    void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method); }
+    void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method, p.groups); }
     void add(Name n, const RowLockPlan::FindThenLock& p) { add(n, p.lock_by_id); }
-    void add(Name n, const RowLockPlan::GroupThenHead& p) { add(n, p.groups); }
-    void add(Name n, const RowLockPlan::GroupWithHead& p) { add_all(n, p.groups, p.check_group); }
     void add(Name n, const AdvisoryPlan& p) { add_all(n, p.claim, p.method, p.two_steps); }
     void add(Name n, const AdvisoryPlan::FilterFreeKeys& p) {
         add_all(n, p.count_candidates, p.claim_after, p.count_after);

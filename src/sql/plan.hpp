@@ -111,17 +111,13 @@ struct RowLockPlan {
         Statement lock_by_id; // returns the same columns as `claim`, if the row is still due
     };
     // All FIFO groups on MySQL: one round trip finds a group, and another runs `claim` on it.
-    struct GroupThenHead {
-        GroupScan groups;
-    };
+    struct GroupThenHead {};
     // All FIFO groups on PostgreSQL: `claim` is sent with the scan and reads the group it found.
-    struct GroupWithHead {
-        GroupScan groups;
-        Statement check_group; // like `groups`, but tries only the group Parameter::queue
-    };
+    struct GroupWithHead {};
 
     ClaimQuery claim;
     std::variant<LockDirectly, FindThenLock, GroupThenHead, GroupWithHead> method = LockDirectly{};
+    std::optional<GroupScan> groups = {};
 };
 
 struct AdvisoryPlan {

@@ -55,10 +55,7 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
         add(lease->requeue_expired);
         if (lease->candidates) add_candidates(*lease->candidates);
     } else if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) {
-        if (const auto* m = std::get_if<RowLockPlan::GroupThenHead>(&rows->method))
-            add_groups(m->groups);
-        if (const auto* m = std::get_if<RowLockPlan::GroupWithHead>(&rows->method))
-            add_groups(m->groups);
+        if (rows->groups) add_groups(*rows->groups);
         add_claim(rows->claim);
     } else if (const auto* keys = std::get_if<AdvisoryPlan>(&plan.claim)) {
         add_claim(keys->claim);

@@ -47,7 +47,7 @@ public:
     [[nodiscard]] const detail::claim::Queue& queue() const noexcept { return queue_; }
 
     // Signals that a job has become available.
-    void wake() { claims_->wake(""); }
+    void wake() { claims_->wake(); }
 
 private:
     std::string group_;

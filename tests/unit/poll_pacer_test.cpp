@@ -61,15 +61,6 @@ Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
     return result;
 }
 
-TEST(PollPacer, ATargetedClaimDoesNotPostponeTheNextPoll) {
-    PollPacer pacer(1s, 1);
-    pacer.claim_was_short(start, pacer.epoch(), 0);
-    pacer.wake();
-    pacer.claim_was_short(start + 900ms, pacer.epoch(), 0, false);
-    EXPECT_FALSE(may_claim(pacer, start + 999ms, 0));
-    EXPECT_TRUE(may_claim(pacer, start + 1s, 0));
-}
-
 TEST(PollPacer, PollsAgainSoonAfterAnEmptyWakeUp) {
     PollPacer pacer(1s, 1);
     pacer.wake();

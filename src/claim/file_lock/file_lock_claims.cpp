@@ -5,10 +5,7 @@
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/sequences.hpp"
-#include "claim/in_flight_locks.hpp"
-#include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
-#include "claim/skipped_rows.hpp"
 #include "db/conflict_retry.hpp"
 #include "db/file_locks.hpp"
 #include "sql/text.hpp"
@@ -57,20 +54,14 @@ struct LockedCandidate {
 };
 using LockedCandidates = std::vector<LockedCandidate>;
 
-class FileLockClaims final : public Claims {
+class FileLockClaims final : public DetachedClaims {
 public:
-    explicit FileLockClaims(const ClaimContext& context)
-        : Claims(context), outcomes_(context.settler, queue_, callbacks_) {
-        if (plan_.groups) group_cursor_.emplace(queue_, *plan_.groups);
-    }
+    using DetachedClaims::DetachedClaims;
 
     ClaimResult claim(const ClaimRequest& request) override;
     // Limited because the kernel scans all locks on the file for each lock or unlock.
     std::size_t max_prefetch() const noexcept override { return 100; }
-    void settle(FinishedJob finished, bool flush_now) override;
-    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
-    void abandon() noexcept override { outcomes_.abandon(); }
 
 private:
     using Ids = std::set<Id>;
@@ -106,9 +97,6 @@ private:
         return std::move(queue_.database.read({&call, 1}).front());
     };
     std::string table_ = sql::lower(queue_.table.relation()); // all spellings share the same locks
-    InFlightLocks in_flight_{cursor_};
-    SkippedRows skipped_{queue_, callbacks_.error};
-    Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to in_flight_
 };
 
 ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
@@ -324,7 +312,8 @@ void FileLockClaims::claim_locked(const Scope& scope, std::span<LockedCandidate>
         if (held.size() == 1) {
             held[0].due = false;
             held[0].unclaimable = true;
-            return skipped_.add(held[0].row.content.id, error);
+            skipped_.add(held[0].row.content.id, error);
+            return;
         }
     }
     claim_locked(scope, held.first(held.size() / 2));
@@ -400,25 +389,6 @@ bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const RunC
     auto found = run(query::bind(statement, inputs));
     return found.rows() > 0 &&
            read_claimed(statement, found, 0).content.attempt > row.content.attempt;
-}
-
-// If the database is unavailable, the settlement is retried for the length of a lease.
-void FileLockClaims::settle(FinishedJob finished, bool flush_now) {
-    if (settle_with_writes(queue_, callbacks_, finished, {}, [&](ClaimedJob& held, bool unstarted) {
-            release(held, unstarted);
-        }))
-        return;
-    outcomes_.add({std::move(finished), {queue_.clock.now() + queue_.lease}}, flush_now);
-}
-
-void FileLockClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
-    settle_batch_with_writes(
-        queue_, callbacks_, *this, batch, [](ClaimedJob&) { return LeaseTable::Tokens(); });
-    if (batch.empty()) return;
-    std::vector<Settler::SettleQueue::Submission> outcomes;
-    const auto until = queue_.clock.now() + queue_.lease;
-    for (auto& finished : batch) outcomes.push_back({std::move(finished), {until}});
-    outcomes_.add(std::move(outcomes), flush_now);
 }
 
 void FileLockClaims::release(ClaimedJob& held, bool unstarted) {

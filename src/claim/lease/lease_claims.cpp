@@ -3,13 +3,8 @@
 #include "base/value_conversions.hpp"
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
-#include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/fifo/sequences.hpp"
-#include "claim/fifo/unclaimable_heads.hpp"
-#include "claim/lease/lease_set.hpp"
-#include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
-#include "claim/skipped_rows.hpp"
 #include "db/conflict_retry.hpp"
 #include "sql/key_plans.hpp"
 
@@ -31,17 +26,16 @@ class LeaseClaim final : public DetachedClaim {
 public:
     LeaseClaim(Content&& c, const Queue& queue, LeaseSet& l)
         : DetachedClaim(std::move(c), queue), leases(l) {}
-    ~LeaseClaim() override { leases.remove(number); }
-    bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(number, now); }
+    ~LeaseClaim() override { leases.remove(lease); }
+    bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(lease, now); }
 
     LeaseSet& leases;
     Timestamp first_expiry; // the expiry written by the claim, before any renewal
-    LeaseTable::Number number = 0;
 
 private:
     // Suspends renewal while the handler holds SQLite's write lock. A renewal would block, and no
     // other worker can claim the row meanwhile.
-    void before_write_lock() override { static_cast<void>(leases.begin_settling(number)); }
+    void before_write_lock() override { static_cast<void>(leases.begin_settling(lease)); }
 };
 
 // Flags suspected poison jobs, whose attempt the claim did not increment. Must match the claim SQL.
@@ -60,28 +54,15 @@ void append_leased(
     std::erase_if(rows, [&](const ClaimedRow& row) { return row.token <= now; });
 }
 
-class LeaseClaims final : public Claims {
+class LeaseClaims final : public DetachedClaims {
 public:
-    explicit LeaseClaims(const ClaimContext& context)
-        : Claims(context),
-          leases_(context.runtime, queue_, callbacks_),
-          outcomes_(context.settler, queue_, callbacks_, &leases_) {
-        if (!plan_.groups) return;
-        group_cursor_.emplace(queue_, *plan_.groups);
-        unclaimable_heads_.emplace(queue_, claim_limits, callbacks_.error, *group_cursor_);
-    }
+    using DetachedClaims::DetachedClaims;
 
     ClaimResult claim(const ClaimRequest& request) override;
     ClaimResult claim_keys(const ClaimRequest& request, std::span<KeyShare> shares) override;
     std::size_t max_prefetch() const noexcept override { return SIZE_MAX; }
-    void settle(FinishedJob finished, bool flush_now) override;
-    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void recover_expired_jobs(const Scope& scope) override;
-    void abandon() noexcept override {
-        leases_.abandon();
-        outcomes_.abandon();
-    }
 
 private:
     using Plan = sql::LeasePlan;
@@ -99,8 +80,13 @@ private:
 
     using ShareOf = std::map<Id, std::size_t>; // the index of each job's share
 
-    [[nodiscard]] Scope sparing_own_leases(Scope scope) {
-        scope.oldest_lease = leases_.oldest_expiry();
+    // Leaves out the subscription's own leases and the blocked groups.
+    [[nodiscard]] Scope narrowed(Scope scope) {
+        scope.oldest_lease = leases_->oldest_expiry();
+        if (group_cursor_)
+            std::ranges::copy_if(
+                blocked_groups_.ids(), std::back_inserter(scope.excluded_groups),
+                [](const Id& name) { return is_text_id(std::get<std::string>(name)); });
         return scope;
     }
     template <class Step>
@@ -128,6 +114,7 @@ private:
     [[nodiscard]] std::optional<ClaimResult> claim_ordered_batch(const ClaimRequest& request);
     [[nodiscard]] Rows lease_claimable(const Scan& scan, int suspect_threshold, std::size_t& n);
     [[nodiscard]] std::optional<Id> first_candidate(const Scan& scan) const;
+    [[nodiscard]] ClaimResult claim_heads(const ClaimRequest& request);
     void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
     void release_unread(const Rows& rows) noexcept;
     [[nodiscard]] std::string id_list(const Rows& rows) const;
@@ -137,13 +124,11 @@ private:
 
     const sql::LeasePlan& plan_ = std::get<sql::LeasePlan>(queue_.plan.claim);
     std::mutex claim_mutex_; // serializes claims, which would otherwise contend for the same rows
-    std::optional<UnclaimableHeads> unclaimable_heads_;
-    SkippedRows skipped_{queue_, callbacks_.error};
+    SkippedRows blocked_groups_{
+        queue_, {}};          // by name: the database rejects the lease of their head
     bool found_none_ = false; // the last claim returned no rows; guarded by claim_mutex_
     std::atomic<Timestamp> last_recovery_{};
     std::atomic<bool> claims_keys_singly_ = false; // a trigger ignored an update of the last claim
-    LeaseSet leases_;
-    Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
 
 std::string LeaseClaims::id_list(const Rows& rows) const {
@@ -197,12 +182,7 @@ void LeaseClaims::lease_due(
     Candidates due(queue_, scan, tx.run, cursor, tx.scope);
     due.exclude(skipped_);
     while (tx.rows.size() < n) {
-        Rows found;
-        while (tx.rows.size() + found.size() < n) {
-            auto page = due.next(static_cast<std::int64_t>(n - tx.rows.size() - found.size()));
-            if (page.rows() == 0) break;
-            query::append_claimed(found, scan.from_head, std::move(page));
-        }
+        auto found = due.take(n - tx.rows.size());
         if (found.empty()) break;
         write_leases(method, tx, std::move(found));
     }
@@ -287,12 +267,8 @@ void LeaseClaims::lease_shares(
             calls.push_back(query::bind(scan_for(i).from_head, tx.inputs));
             called.push_back(i);
         } else {
-            for (Candidates due(queue_, scan_for(i), tx.run, {}, scope);
-                 candidates[i].size() < shares[i].limit;) {
-                auto page = due.next(tx.inputs.limit - std::ssize(candidates[i]));
-                if (page.rows() == 0) break;
-                query::append_claimed(candidates[i], scan_for(i).from_head, std::move(page));
-            }
+            candidates[i] =
+                Candidates(queue_, scan_for(i), tx.run, {}, scope).take(shares[i].limit);
         }
     }
     auto pages = calls.empty() ? db::Results() : tx.transaction.run(calls);
@@ -421,7 +397,7 @@ void LeaseClaims::recover_expired_jobs(const Scope& scope) {
     if (!plan_.requeue_expired ||
         std::chrono::abs(queue_.clock.now() - last_recovery_.load()) < recovery_interval)
         return;
-    const auto call = query::bind(*plan_.requeue_expired, queue_.inputs(sparing_own_leases(scope)));
+    const auto call = query::bind(*plan_.requeue_expired, queue_.inputs(narrowed(scope)));
     const auto requeue = [&] { return query::run_in(queue_.database, claim_limits)(call); };
     try {
         if (queue_.gate->run([&] { return db::retry_on_conflict(queue_.database, requeue); })
@@ -441,7 +417,7 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
     if (shares.size() == 1 || claims_keys_singly_.exchange(false))
         return Claims::claim_keys(request, shares);
     std::unique_lock lock(claim_mutex_);
-    Scope scope = sparing_own_leases(request.scope);
+    Scope scope = narrowed(request.scope);
     scope.key = shares.front().key;
     ShareOf share_of;
     Rows rows;
@@ -469,7 +445,7 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
 // Returns nothing if the database rejects or ignores the lease of a job. The caller then claims only
 // heads, which finds the job at fault.
 std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& request) {
-    const Scope scope = sparing_own_leases(request.scope);
+    const Scope scope = narrowed(request.scope);
     const auto position = group_cursor_ ? group_cursor_->position() : std::nullopt;
     OrderedBatch batch;
     const auto work = [&](db::Transaction& transaction) {
@@ -499,6 +475,39 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
     return std::nullopt;
 }
 
+// If the database rejects the lease of a head, asks for ever fewer, until that head is the only one.
+// Its group is then left out for a while, so that it blocks no other.
+ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
+    std::set<std::string> rejected;
+    for (std::size_t n = request.limit; !request.stop.stop_requested();
+         n = std::max<std::size_t>(n / 2, 1)) {
+        const Scope scope = narrowed(request.scope);
+        const auto position = group_cursor_->position();
+        const auto step = [&](const auto& method, auto& tx) { lease_heads(method, tx, n); };
+        try {
+            auto rows = queue_.gate->run([&] { return lease(scope, 0, step); });
+            const bool full = rows.size() >= n;
+            return to_jobs(std::move(rows), full);
+        } catch (const Error& error) {
+            if (!is_rejected_update(queue_, error)) throw;
+            group_cursor_->move_to(position); // so that no group loses its turn
+            if (n > 1) continue;
+            RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](auto calls) {
+                return queue_.database.write(calls, claim_limits);
+            });
+            const auto groups = pass.next(1);
+            if (groups.empty() || !rejected.insert(groups[0]).second) break;
+            pass.save_position();
+            if (!blocked_groups_.add(groups[0], error) || !callbacks_.error) continue;
+            const auto text = fmt::format(
+                "the first row of FIFO group \"{}\" cannot be claimed, so the group is blocked: {}",
+                groups[0], error.text());
+            callbacks_.error(queue_.located(Error(error.code(), text, error.details())));
+        }
+    }
+    return {};
+}
+
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
@@ -508,22 +517,11 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
         if (auto batch = claim_ordered_batch(request)) return std::move(*batch);
         if (!group_cursor_) n = 1;
     }
-    if (unclaimable_heads_) {
-        const Scope scope = sparing_own_leases(request.scope);
-        auto rows = queue_.gate->run([&] {
-            return unclaimable_heads_->claim(scope, n, [&](std::size_t limit) {
-                return lease(scope, 0, [&](const auto& method, auto& tx) {
-                    lease_heads(method, tx, limit);
-                });
-            });
-        });
-        const bool full = rows.size() >= n;
-        return to_jobs(std::move(rows), full);
-    }
+    if (group_cursor_) return claim_heads(request);
     for (;;) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
-        const Scope scope = sparing_own_leases(request.scope);
+        const Scope scope = narrowed(request.scope);
         Scan scan(cursor_, scope);
         auto rows =
             queue_.gate->run([&] { return lease_claimable(scan, request.suspect_threshold, n); });
@@ -583,9 +581,8 @@ std::optional<Id> LeaseClaims::first_candidate(const Scan& scan) const {
     Candidates due(
         queue_, plan, query::run_in(queue_.database, claim_limits), scan.after(), scan.scope());
     due.exclude(skipped_);
-    const auto found = due.next(1);
-    return found.rows() == 0 ? std::nullopt
-                             : std::optional(query::position_of(plan.from_head, found, 0).id);
+    const auto found = due.take(1);
+    return found.empty() ? std::nullopt : std::optional(found.front().content.id);
 }
 
 ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
@@ -594,10 +591,10 @@ ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
     claimed.full = full;
     for (auto& row : rows) {
         if (!queue_.name.empty()) row.content.queue = queue_.name;
-        auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, leases_);
+        auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, *leases_);
         held->first_expiry = row.token.value();
-        held->number =
-            leases_.add(held->content.id, held->first_expiry, held->signal, held->content.bucket);
+        held->lease =
+            leases_->add(held->content.id, held->first_expiry, held->signal, held->content.bucket);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -618,39 +615,9 @@ void LeaseClaims::throw_if_expired(const std::vector<ClaimedRow>& rows) {
             queue_.lease.count(), rows.size()));
 }
 
-void LeaseClaims::settle(FinishedJob finished, bool flush_now) {
-    const auto number = static_cast<LeaseClaim&>(*finished.held).number;
-    if (finished.held->wrote()) {
-        const auto release_held = [&](ClaimedJob& held, bool unstarted) {
-            release(held, unstarted);
-        };
-        if (settle_with_writes(
-                queue_, callbacks_, finished, leases_.begin_settling(number), release_held))
-            return;
-        leases_.resume(number);
-    }
-    outcomes_.add({std::move(finished), {}, number}, flush_now);
-}
-
-void LeaseClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
-    settle_batch_with_writes(queue_, callbacks_, *this, batch, [this](ClaimedJob& held) {
-        return leases_.begin_settling(static_cast<LeaseClaim&>(held).number);
-    });
-    if (batch.empty()) return;
-    std::vector<Settler::SettleQueue::Submission> outcomes;
-    outcomes.reserve(batch.size());
-    for (auto& finished : batch) {
-        const auto number = static_cast<LeaseClaim&>(*finished.held).number;
-        if (finished.held->wrote() && queue_.database.file_locks() != nullptr)
-            leases_.resume(number); // see before_write_lock()
-        outcomes.push_back({std::move(finished), {}, number});
-    }
-    outcomes_.add(std::move(outcomes), flush_now);
-}
-
 void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
     static_cast<LeaseClaim&>(held).pooled_transaction.reset();
-    for (const auto token : leases_.begin_settling(static_cast<LeaseClaim&>(held).number))
+    for (const auto token : leases_->begin_settling(static_cast<LeaseClaim&>(held).lease))
         if (release(held.content, token, unstarted)) return;
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 namespace rowq::detail::claim {
 
@@ -19,6 +20,9 @@ namespace {
 // Lock timeout for renewals. They skip locked rows, so it applies mainly to table locks.
 constexpr auto renewal_lock_timeout = 100ms;
 
+// The minimum time between renewals, since one that just failed would probably fail again.
+auto renewal_pause(const Queue& queue) { return std::min(1000ms, queue.lease / 8); }
+
 using LockThenRenew = sql::LeasePlan::LockThenRenew;
 
 const auto& renewal_plan(const Queue& queue) {
@@ -26,6 +30,53 @@ const auto& renewal_plan(const Queue& queue) {
 }
 
 } // namespace
+
+// An error is not reported here: the renewals report an outage, and the jobs their expiry.
+std::set<Id> LeaseGuard::hold(const std::set<Id>& ids, const db::Limits& limits) {
+    const auto& plan = std::get<sql::LeasePlan>(queue_.plan.claim).guard;
+    try {
+        if (plan && !ids.empty() && !queue_.database.server().shares_sessions) {
+            change_locks(*plan, ids, limits);
+            std::set<Id> held;
+            for (const auto& entry : locks_) held.insert(entry.first);
+            return held;
+        }
+    } catch (const Error&) { // NOLINT(bugprone-empty-catch): continues below
+    }
+    session_.reset();
+    locks_.clear();
+    return {};
+}
+
+// Commits the previous transaction and begins the next in one round trip, so that the session is
+// never idle without a time limit.
+void LeaseGuard::change_locks(
+    const sql::LeasePlan::Guard& plan, const std::set<Id>& ids, const db::Limits& limits) {
+    if (!session_) session_ = queue_.database.connect_unpooled();
+    std::vector<Id> wanted;
+    std::vector<db::Call> calls;
+    for (const auto& id : ids) {
+        if (locks_.contains(id)) continue;
+        wanted.push_back(id);
+        calls.push_back(query::bind(plan.lock, {.id = id}));
+    }
+    for (const auto& [id, lock] : locks_) {
+        if (!ids.contains(id)) calls.push_back(query::bind(plan.unlock, {.lock = lock}));
+    }
+    std::erase_if(locks_, [&](const auto& entry) { return !ids.contains(entry.first); });
+
+    const std::array idle{query::bind(plan.limit_idle_time, {})};
+    auto [changed, limited] = session_->run_both(
+        {calls, {.begin = !session_->in_transaction(), .commit = true, .limits = limits}},
+        {idle, {.begin = true, .limits = limits}});
+    if (changed.error) throw Error(*changed.error);
+    if (limited.error) throw Error(*limited.error);
+    for (std::size_t i = 0; i < wanted.size(); ++i) {
+        if (changed.results[i].rows() == 0) continue;
+        auto lock = read_claimed(plan.lock, changed.results[i], 0).lock;
+        if (lock) locks_.emplace(wanted[i], std::move(*lock));
+    }
+}
 
 LeaseSet::LeaseSet(const runtime::Runtime& runtime, const Queue& queue, ClaimCallbacks callbacks)
     : queue_(queue),
@@ -221,7 +272,7 @@ runtime::Time LeaseSet::guard_blocked_leases() {
     has_guards_ = !guard_.empty();
     const auto now = queue_.clock.now();
     lease_table_.guarded(held, until, now);
-    schedule(renewing_, now + RenewalTiming{queue_.lease}.pause());
+    schedule(renewing_, now + renewal_pause(queue_));
     schedule_tasks();
     return runtime::never;
 }
@@ -452,7 +503,7 @@ void LeaseSet::failed(Lock& lock, const Round& round, const Error& error, Timest
 }
 
 void LeaseSet::end_round() {
-    lease_table_.end_round(queue_.clock.now() + RenewalTiming{queue_.lease}.pause());
+    lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
     schedule_tasks();
     round_ended_.notify_all();
 }

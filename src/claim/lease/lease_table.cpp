@@ -58,13 +58,13 @@ void LeaseTable::remove(Number number) {
 
 std::optional<Timestamp> LeaseTable::next_round() const {
     if (round_under_way_ || by_expiry_.empty()) return std::nullopt;
-    return std::max(by_expiry_.begin()->first - timing_.due_margin(), not_before_);
+    return std::max(by_expiry_.begin()->first - length_ / 2, not_before_);
 }
 
 std::vector<LeaseTable::Renewal> LeaseTable::begin_round(Timestamp now) {
     round_under_way_ = true;
     std::vector<Renewal> round;
-    const auto fresh = by_expiry_.upper_bound(now + timing_.batch_margin());
+    const auto fresh = by_expiry_.upper_bound(now + length_ * 3 / 4);
     for (auto peers = by_expiry_.begin(); peers != fresh; ++peers) {
         for (const Number number : peers->second) {
             leases_.at(number).state = State::renewing;

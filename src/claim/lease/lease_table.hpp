@@ -3,7 +3,6 @@
 
 #include "base/small_vector.hpp"
 #include "claim/cancellation.hpp"
-#include "claim/lease/renewal_timing.hpp"
 #include "table/buckets.hpp"
 
 #include <rowq/value.hpp>
@@ -51,7 +50,7 @@ public:
     explicit LeaseTable(
         std::chrono::microseconds length,
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
-        : timing_{length}, leases_(entries), newest_(entries), settling_expiries_(entries) {}
+        : length_(length), leases_(entries), newest_(entries), settling_expiries_(entries) {}
 
     Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket = 0);
 
@@ -139,7 +138,7 @@ private:
     void unindex_settling(const Lease& lease);
     [[nodiscard]] Lease* renewing(Number number);
 
-    RenewalTiming timing_;
+    std::chrono::microseconds length_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
     std::pmr::unordered_map<Id, Number> newest_;              // the latest lease of each row

@@ -4,7 +4,7 @@
 #include "claim/claims.hpp"
 #include "claim/lease/lease_set.hpp"
 #include "claim/lease/lease_table.hpp"
-#include "claim/settle/settlement_batch.hpp"
+#include "claim/settle/settlement.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -22,6 +22,46 @@
 #include <vector>
 
 namespace rowq::detail::claim {
+
+// Built-in acks and drops on one table and bucket share a statement if the dialect allows; other settlements
+// have their own. Call add() for each job, execute calls(), and pass the results to changed().
+//
+// Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
+// that each time would cost more than the settlements themselves.
+class SettlementBatch {
+public:
+    void clear() noexcept;
+
+    // `number` is the settlement's index in changed(). Numbers start at 0 and have no gaps.
+    void add(
+        std::size_t number, const Queue& queue, const Content& content,
+        const Settlement& settlement, Timestamp token);
+
+    // Returns the statements to execute in order. Call once, after the last add().
+    [[nodiscard]] std::span<const db::Call> calls();
+
+    // Given the results of calls(), returns for each settlement whether it changed its row.
+    [[nodiscard]] std::vector<bool> changed(db::Results results) const;
+
+private:
+    struct Acks {
+        const Queue* queue; // the first of the queues that share this ack statement
+        std::span<const sql::Statement> steps;
+        Bucket bucket;
+        std::vector<std::size_t> numbers;
+        std::vector<Id> ids;
+        std::vector<Timestamp> tokens;
+    };
+    struct Single {
+        std::size_t number;
+        std::size_t calls;
+    };
+
+    std::size_t count_ = 0;
+    std::vector<Single> singles_;
+    std::vector<Acks> acks_;
+    std::vector<db::Call> calls_; // for singles_ first, then for acks_
+};
 
 // Used by the claim strategies that can settle on any connection. Commits run one at a time, on the
 // settler's thread or on a caller that passes `flush_now`. Outcomes that arrive during a commit
@@ -52,24 +92,18 @@ public:
 
         struct Submission {
             FinishedJob finished;
-            LeaseTable::Tokens tokens; // without a lease: holds the deadline for retries
             LeaseTable::Number lease = 0;
         };
 
-        // Queues an outcome. With `flush_now`, the calling thread commits one batch of the fast
-        // lane, unless a commit is already in progress.
-        void add(Submission outcome, bool flush_now);
-
-        // Queues several outcomes at once, so that they can share a commit.
-        void add(std::vector<Submission> outcomes, bool flush_now);
+        // Queues outcomes, which can share a commit. With `flush_now`, the calling thread commits one batch
+        // of the fast lane, unless a commit is already in progress.
+        void add(std::span<Submission> outcomes, bool flush_now);
 
         // Disables retries: from now on, a failed settlement is reported immediately.
         void abandon() noexcept;
 
     private:
         friend class Settler;
-        void enqueue(Submission outcome);
-        void arrived(std::unique_lock<std::mutex>& lock, bool flush_now);
 
         Settler& settler_;
         const Queue& queue_;
@@ -90,7 +124,7 @@ private:
 
     struct Item : FinishedJob {
         SettleQueue* source;
-        LeaseTable::Tokens tokens;
+        LeaseTable::Tokens tokens; // without a lease: holds the deadline for retries
         LeaseTable::Number lease = 0;
         int tries = 0;
         bool outcome_unknown =

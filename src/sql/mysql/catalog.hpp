@@ -7,13 +7,6 @@
 
 namespace rowq::detail::sql {
 
-[[nodiscard]] Statement mysql_columns(const Dialect& dialect, const Table& table);
-[[nodiscard]] Statement mysql_indexes(const Dialect& dialect, const Table& table);
-[[nodiscard]] Statement mysql_unique_keys(const Dialect& dialect, const Table& table);
-[[nodiscard]] Statement mysql_table_kind(const Dialect& dialect, const Table& table);
-[[nodiscard]] Statement mysql_unsafe_settings(
-    const Dialect& dialect, const Table& table, std::string_view dead_letter);
-
 // What follows FROM to select the foreign keys that reference the table, each with its table_name.
 [[nodiscard]] std::string mysql_references(const Table& table);
 

@@ -414,7 +414,8 @@ ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
     RowLockPlan plan{{claim_setup(t), lock_due_rows(t)}};
     if (row_lock_cursor) plan.claim.after_cursor = lock_after_cursor(t);
     if (t.table.all_groups()) {
-        plan.method = RowLockPlan::GroupThenHead{group_scan(t)};
+        plan.method = RowLockPlan::GroupThenHead{};
+        plan.groups = group_scan(t);
     } else if (t.table.locks_separately()) {
         const Sql row = where({t.id + " = " + Parameter::id, in_queue(t), is_claimable(t)});
         plan.method =

@@ -11,9 +11,28 @@
 #include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
 
+#include <rowq/table.hpp>
+
 namespace rowq::detail::sql {
 
 namespace {
+
+void where_table(Sql& text, const Table& table) {
+    text << " WHERE table_name = " << literal(table.relation()) << " AND table_schema = "
+         << (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
+}
+
+// Reports a table that does not use InnoDB. rowq needs row locks, and transactions to roll back a
+// partial dead-letter move.
+void other_engine(Sql& text, const Dialect& dialect, const Table& table) {
+    const std::string name = dialect.quote_table(table.name());
+    text << "SELECT CONCAT(" << literal(name + " uses the storage engine ")
+         << ", engine, ', but rowq needs the transactions and row locks of InnoDB: ', "
+         << literal("ALTER TABLE " + name + " ENGINE = InnoDB")
+         << ") FROM information_schema.tables";
+    where_table(text, table);
+    text << " AND engine <> 'InnoDB' UNION ALL ";
+}
 
 class Mysql final : public Dialect {
     // The server allows 64 characters. rowq counts bytes, so non-ASCII names must be shorter.
@@ -86,16 +105,41 @@ public:
         return "CAST(CONVERT(" + text + " USING utf8mb4) AS binary)";
     }
     Statement catalog_columns(const Table& table) const override {
-        return mysql_columns(*this, table);
+
+        Sql text;
+        text << "SELECT column_name, column_type, is_nullable = 'YES',"
+                " COALESCE(generation_expression, '') <> '',"
+                " IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char))"
+                ", CASE COALESCE(character_set_name, 'utf8mb4') WHEN 'utf8mb4' THEN 4"
+                " WHEN 'utf8mb3' THEN 3 WHEN 'utf8' THEN 3 ELSE 1 END AS rowq_bytes"
+                " FROM information_schema.columns";
+        where_table(text, table);
+        text << " ORDER BY ordinal_position";
+        return text.build(*this);
     }
     Statement catalog_indexes(const Table& table) const override {
-        return mysql_indexes(*this, table);
+
+        // A prefix index cannot sort by its column. A disabled index cannot be named in a hint; the natural
+        // join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
+        Sql text;
+        text << "SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,"
+                " COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics"
+                " NATURAL JOIN (SELECT 'YES' AS is_visible, 'NO' AS ignored) AS rowq_usable";
+        where_table(text, table);
+        text << " AND index_type = 'BTREE' ORDER BY index_name, seq_in_index";
+        return text.build(*this);
     }
     Statement catalog_unique_keys(const Table& table) const override {
-        return mysql_unique_keys(*this, table);
+
+        Sql text = "SELECT index_name, column_name FROM information_schema.statistics";
+        where_table(text, table);
+        return (text + " AND non_unique = 0 ORDER BY index_name").build(*this);
     }
     std::optional<Statement> catalog_kind(const Table& table) const override {
-        return mysql_table_kind(*this, table);
+
+        Sql text = "SELECT 'view' FROM information_schema.tables";
+        where_table(text, table);
+        return (text + " AND table_type = 'VIEW'").build(*this);
     }
     std::optional<Statement> conflicting_references(const Table& table) const override {
         return Statement("SELECT DISTINCT table_name FROM " + mysql_references(table));
@@ -138,7 +182,36 @@ public:
     }
     std::optional<Statement> unsafe_settings(
         const Table& table, std::string_view dead_letter) const override {
-        return mysql_unsafe_settings(*this, table, dead_letter);
+
+        // Each branch of the UNION selects a message if its check fails, and no row otherwise.
+        const std::string alter = "ALTER TABLE " + quote_table(table.name());
+        Sql text;
+        other_engine(text, *this, table);
+        if (!dead_letter.empty() && !table.has(Role::queue))
+            other_engine(
+                text, *this, Table(Access::description(rowq::table(dead_letter).id("id"))));
+        text
+            << "SELECT 'binlog_format is STATEMENT, with which the "
+               "server refuses writes at READ COMMITTED: SET GLOBAL binlog_format = ROW' FROM DUAL "
+               "WHERE @@GLOBAL.log_bin = 1 AND @@SESSION.binlog_format = 'STATEMENT'";
+        std::vector<std::string> columns;
+        for (const Role role :
+             {Role::retry_after, Role::locked_until, Role::processed_at, Role::failed_at,
+              Role::order_by}) {
+            if (table.has(role)) columns.push_back(literal(table.column(role)));
+        }
+        if (table.strategy() == ClaimStrategy::advisory && table.has(Role::created_at))
+            columns.push_back(literal(table.column(Role::created_at))); // see TableSql::stamp()
+        if (columns.empty()) return text.build(*this);
+        text
+            << " UNION ALL SELECT CONCAT('column \"', column_name, '\" is overwritten whenever its row "
+               "changes: ', "
+            << literal(alter + " MODIFY ")
+            << ", column_name, ' datetime(6)') FROM information_schema.columns";
+        where_table(text, table);
+        text << " AND extra LIKE '%on update%' AND column_name IN (" << joined(columns, ", ")
+             << ")";
+        return text.build(*this);
     }
     std::vector<std::string> schema_warnings(
         const Table& table, const Catalog& catalog) const override;
@@ -207,6 +280,25 @@ const Dialect& mysql_dialect() {
 const Dialect& mariadb_dialect() {
     static const Mysql dialect("MariaDB", {10, 6}, true);
     return dialect;
+}
+
+std::string mysql_references(const Table& table) {
+    return "information_schema.referential_constraints WHERE referenced_table_name = " +
+           literal(table.relation()) + " AND unique_constraint_schema = " +
+           (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
+}
+
+Statement mariadb_json_columns(const Table& table) {
+    return {
+        "SELECT SUBSTR(check_clause, 12, CHAR_LENGTH(check_clause) - 12)"
+        " FROM information_schema.check_constraints WHERE check_clause LIKE 'json_valid(%)'"
+        " AND table_name = " +
+        literal(table.relation()) + " AND constraint_schema = " +
+        (table.schema().empty() ? "DATABASE()" : literal(table.schema()))};
+}
+
+std::string mysql_database(const Table& table) {
+    return "LOWER(" + (table.schema().empty() ? "DATABASE()" : literal(table.schema())) + ")";
 }
 
 } // namespace rowq::detail::sql

@@ -4,10 +4,8 @@
 
 #include "sql/buckets.hpp"
 #include "sql/custom_sql.hpp"
+#include "sql/fifo.hpp"
 #include "sql/poll_queries.hpp"
-#include "sql/postgres/due_rows.hpp"
-#include "sql/postgres/fifo.hpp"
-#include "sql/postgres/lists.hpp"
 #include "sql/postgres/partitions.hpp"
 #include "sql/postgres/settle_and_renew.hpp"
 #include "sql/predicates.hpp"
@@ -18,6 +16,208 @@
 namespace rowq::detail::sql {
 
 namespace { namespace postgres {
+
+// The number of priorities that get their own index scan. Any further ones are read as one range.
+constexpr const char* max_priorities = "100";
+
+struct DueRange {
+    Sql condition;
+    DueTime time = DueTime::past_or_null;
+};
+
+// One SELECT per range, combined with UNION ALL.
+Sql select_due_ranges(
+    const TableSql& t, const Sql& columns, const Sql& locking,
+    const std::vector<DueRange>& ranges) {
+    const auto scan = ordered_scan(t);
+    std::vector<Sql> parts;
+    for (const auto& [condition, time] : ranges) {
+        Sql select =
+            "SELECT " + columns + " FROM " + t.name +
+            where({condition, scan.filter, is_claimable(t, time), postgres_is_unguarded(t)}) +
+            scan.order_by + " LIMIT " + Parameter::limit + locking;
+        if (ranges.size() == 1) return select;
+        parts.push_back(
+            "SELECT * FROM (" + select + ") AS rowq_range" + std::to_string(parts.size() + 1));
+    }
+    return separated(parts, " UNION ALL ") + " LIMIT " + Parameter::limit;
+}
+
+// A recursive CTE that lazily lists the queue's priorities, with one index lookup each.
+Sql with_priorities(const TableSql& t) {
+    const std::string priority = t.column(Role::priority);
+    const auto first = [&](const Sql& condition) {
+        return " FROM " + t.name + where({condition, in_queue(t), is_pending(t)}) + " ORDER BY " +
+               priority + " LIMIT 1)";
+    };
+    return "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " + priority +
+           ", 1" + first("") + " UNION ALL SELECT (SELECT " + priority +
+           first(priority + " > rowq_priority") +
+           ", rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL" +
+           " AND rowq_number < " + max_priorities + ") ";
+}
+
+// A NULL retry_after sorts last but never compares as greater, so such rows need their own ranges:
+// one for a cursor that is among them, and one for a cursor that is before them.
+std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
+    const auto cast = [&](Parameter parameter, Role role) {
+        return "CAST(" + parameter + " AS " +
+               postgres_widest_type(t.catalog.find(t.table.column(role))) + ")";
+    };
+    const Sql time = cast(Parameter::cursor_order, Role::retry_after);
+    const Sql later = "(" + t.column(Role::retry_after) + ", " + t.id + ") > (" +
+                      Parameter::cursor_order + ", " + Parameter::cursor_id + ")";
+    const Sql among_nulls = t.id + " > CASE WHEN " + time + " IS NULL THEN " +
+                            cast(Parameter::cursor_id, Role::id) + " END";
+    std::vector<DueRange> ranges{
+        {later, DueTime::past},
+        {among_nulls, DueTime::null},
+        {time + " IS NOT NULL", DueTime::null}};
+    if (!t.has(Role::priority)) return ranges;
+    const std::string priority = t.column(Role::priority);
+    for (auto& range : ranges)
+        range.condition = priority + " = " + Parameter::cursor_priority + " AND " + range.condition;
+    ranges.push_back({priority + " > " + Parameter::cursor_priority});
+    return ranges;
+}
+
+// Looks up the chosen ids one by one. GROUP BY merges different spellings of an id, and IS TRUE
+// makes the planner look each row up by id only.
+Sql select_chosen_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
+    const Sql list = t.table.has_binary_ids() ? "ARRAY(" + t.binary_ids(Parameter::chosen_ids) + ")"
+                                              : "CAST(" + Parameter::chosen_ids + " AS " +
+                                                    postgres_widest_type(t.find(Role::id)) + "[])";
+    return "SELECT rowq_row.* FROM (SELECT rowq_choice FROM unnest(" + list +
+           ") WITH ORDINALITY AS rowq_list(rowq_choice, rowq_rank) GROUP BY rowq_choice" +
+           " ORDER BY min(rowq_rank)) AS rowq_chosen CROSS JOIN LATERAL (SELECT " + columns +
+           " FROM " + t.name + " WHERE " + t.id + " = rowq_choice AND (" +
+           conjunction({in_queue(t), is_claimable(t), postgres_is_unguarded(t)}) +
+           ") IS TRUE LIMIT 1" + locking + ") AS rowq_row LIMIT " + Parameter::limit;
+}
+
+// Selects `columns` of the first `limit` due rows, if possible without reading delayed ones.
+// "retry_after IS NULL OR retry_after <= now" is not one index range, so the query reads the two
+// ranges separately. Across several priorities, the condition filters an ordered scan instead.
+Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
+    if (t.table.has_custom_claim()) return select_chosen_rows(t, columns, locking);
+    const auto select = [&](const Sql& condition, DueTime time) {
+        return select_due_ranges(t, columns, locking, {{condition, time}});
+    };
+    // The key is matched as a range, so a narrower scan would still read to the end of the key.
+    if (t.table.reads_by_key()) return select("", DueTime::past_or_null);
+    const bool nullable = t.sorts_by_due_time() && t.nullable(Role::retry_after);
+    if (!t.scans_by_priority()) {
+        if (!nullable || t.has(Role::priority)) return select("", DueTime::past_or_null);
+        return "SELECT * FROM (" + select("", DueTime::past) +
+               ") AS rowq_first UNION ALL SELECT * FROM (" + select("", DueTime::null) +
+               ") AS rowq_second LIMIT " + Parameter::limit;
+    }
+    const std::string priority = t.column(Role::priority);
+    std::vector<DueRange> ranges{{priority + " = rowq_priority", DueTime::past}};
+    if (nullable) ranges.push_back({priority + " = rowq_priority", DueTime::null});
+    const Sql rest =
+        priority +
+        " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " + max_priorities + ")";
+    return with_priorities(t) +
+           "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (" +
+           select_due_ranges(t, columns, locking, ranges) +
+           ") AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (" +
+           select(rest, DueTime::past_or_null) + ") AS rowq_rest LIMIT " + Parameter::limit;
+}
+
+Sql due_rows_after(const TableSql& t, const Sql& columns, const Sql& locking) {
+    if (t.sorts_by_due_time() && t.nullable(Role::retry_after))
+        return select_due_ranges(t, columns, locking, ranges_after_nullable_cursor(t));
+    std::vector<Sql> cursor;
+    for (const auto& column : t.sort_columns()) cursor.emplace_back(column.cursor);
+    const Sql after = "(" + t.claim_order() + ") > (" + separated(cursor, ", ") + ")";
+    return select_due_ranges(t, columns, locking, {{after}});
+}
+
+// A FIFO group's lock is a transaction-level advisory lock on a hash of the
+// group name and the table's OID. Settings tell the claim which groups are locked, because it must
+// be a separate statement: it needs a new snapshot to see what the previous lock holder committed.
+constexpr const char* group_is_locked = "current_setting('rowq.group_taken') = 'true'";
+
+// NULLIF is needed because the setting reads as '' once an earlier transaction has set it.
+std::string locked_groups(const TableSql& t) {
+    return "CAST(NULLIF(current_setting('rowq.groups', true), '') AS " +
+           postgres_widest_type(t.catalog.find(t.table.column(Role::queue))) + "[])";
+}
+
+Sql try_group_xact_lock(const TableSql& t, const Sql& group) {
+    Sql text = "pg_try_advisory_xact_lock(hashtextextended(";
+    if (t.table.queue_column() != nullptr)
+        text << "CAST(" << Parameter::subscription_queue << " AS text) || ' ' || ";
+    return text + "CAST(" + group + " AS text), CAST(CAST(" + literal(t.name) +
+           " AS regclass) AS bigint)))";
+}
+
+// Scans the FIFO `groups` and locks up to `limit` of those whose first job can be claimed.
+Statement lock_free_groups(const TableSql& t, const Sql& groups) {
+    const Sql free = conjunction(
+        {has_due_head(t, scanned_group), group_has_no(t, Leases::active, scanned_group)});
+    const Sql locked =
+        "CASE WHEN " + free + " THEN " + try_group_xact_lock(t, scanned_group) + " END";
+    return t.statement(
+        "WITH RECURSIVE rowq_groups(rowq_group) AS (" + groups +
+            "), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups" +
+            where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " + Parameter::limit +
+            ") SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',"
+            " CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL",
+        {Output::queue});
+}
+
+// Before a FIFO claim: locks the group, unless a group scan does, and clears any expired leases.
+std::vector<Statement> fifo_setup(const TableSql& t) {
+    std::vector<Statement> setup;
+    if (!t.table.all_groups())
+        setup.push_back(t.statement(
+            "SELECT set_config('rowq.group_taken', CAST(" +
+            try_group_xact_lock(t, Parameter::queue) + " AS text), true)"));
+    if (!t.uses(ClaimStrategy::lease)) return setup;
+    const Sql expired = t.table.all_groups() ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
+                                             : conjunction({has_expired_lease(t), group_is_locked});
+    // Locked rows are skipped, because their holder is settling or renewing them.
+    setup.push_back(postgres_update_expired(t, clear_lease(t), expired));
+    return setup;
+}
+
+// Selects the claimable head of each group that the setup or the group scan has locked.
+Sql due_heads(const TableSql& t, const Sql& columns, const Sql& locking) {
+    const Sql select = "SELECT " + columns + " FROM " + t.name;
+    if (!t.table.all_groups())
+        return select + where({is_claimable_head(t), group_is_locked}) + locking;
+    return "SELECT rowq_head.* FROM unnest(" + locked_groups(t) +
+           ") AS rowq_listed(rowq_group) CROSS JOIN LATERAL (" + select +
+           where({is_claimable_head(t, scanned_group)}) + locking + ") AS rowq_head";
+}
+
+GroupScan group_scan(const TableSql& t) {
+    return RecursiveGroupScan{
+        lock_free_groups(t, first_group(t, "") + union_later_groups(t)),
+        lock_free_groups(t, first_group(t, " > " + Parameter::queue) + union_later_groups(t))};
+}
+
+SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {
+    const auto first = first_jobs(t);
+    const auto columns = t.job_columns();
+    const bool scans = t.table.all_groups();
+    SequencePlan plan{
+        fifo_setup(t), t.statement(
+                           "SELECT rowq_job.* FROM " + first.places +
+                               " LEFT JOIN LATERAL (SELECT " + expressions(columns) + " FROM " +
+                               t.name + where({first.is_claimable, scans ? "" : group_is_locked}) +
+                               " LIMIT 1" + locking + ") AS rowq_job ON true" + first.order_by,
+                           outputs(columns))};
+    if (!t.uses(ClaimStrategy::lease)) return plan;
+    if (scans) plan.setup = {postgres_update_expired(t, clear_lease(t), has_expired_lease(t))};
+    plan.lease = t.statement(
+        "UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
+        postgres_lookup_list("unnest(" + postgres_id_list(t) + ") AS rowq_asked(rowq_id)") +
+        where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}));
+    return plan;
+}
 
 // A subquery's columns aliased as c0, c1, .., because a column such as the id may appear twice.
 struct Aliased {
@@ -60,7 +260,7 @@ ProbePlan probe_plan(const TableSql& t) {
     const auto columns = t.with_sort_key({{t.id, Output::id}});
     const std::string table = "CAST(" + literal(t.name) + " AS regclass)";
     return {
-        t.statement(postgres_due_rows(t, expressions(columns), ""), outputs(columns)),
+        t.statement(due_rows(t, expressions(columns), ""), outputs(columns)),
         t.statement(
             "SELECT CAST(sum(pg_stat_get_xact_tuples_returned(indexrelid)) AS bigint) FROM pg_index WHERE indrelid = ANY(ARRAY(SELECT relid FROM pg_partition_tree(" +
             table + ")) || " + table + ")")};
@@ -68,9 +268,9 @@ ProbePlan probe_plan(const TableSql& t) {
 
 // Calls `claim` to build a claim from the queue's head and, if possible, one from a cursor.
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
-    if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
-    if (!can_resume(t)) return {{}, claim(postgres_due_rows)};
-    return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
+    if (t.table.fifo()) return {fifo_setup(t), claim(due_heads)};
+    if (!can_resume(t)) return {{}, claim(due_rows)};
+    return {{}, claim(due_rows), claim(due_rows_after)};
 }
 
 ClaimQuery lock_due_rows(const TableSql& t, const ResultColumns& columns) {
@@ -85,7 +285,8 @@ RowLockPlan row_lock_plan(const TableSql& t) {
     if (t.table.locks_separately()) columns.push_back({"CAST(ctid AS text)", Output::version});
     RowLockPlan plan{lock_due_rows(t, columns)};
     if (t.table.all_groups()) {
-        plan.method = RowLockPlan::GroupWithHead{postgres_group_scan(t), postgres_check_group(t)};
+        plan.method = RowLockPlan::GroupWithHead{};
+        plan.groups = group_scan(t);
     } else if (t.table.locks_separately()) {
         columns.back() = save_ctid();
         const Sql row = where(
@@ -125,7 +326,7 @@ LeasePlan lease_plan(const TableSql& t) {
     const auto claim = claim_query(t, [&](SelectDue select) { return claim_leases(t, select); });
     LeasePlan plan{
         LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{postgres_renew(t)}};
-    if (t.table.all_groups()) plan.groups = postgres_group_scan(t);
+    if (t.table.all_groups()) plan.groups = group_scan(t);
     if (t.table.writes_running())
         plan.requeue_expired = postgres_update_expired(
             t, set_requeued(t), conjunction({in_subscription(t), is_abandoned(t)}));
@@ -206,8 +407,7 @@ AdvisoryPlan advisory_plan(const TableSql& t) {
         plan.unlock_all = t.statement("SELECT 1 FROM pg_advisory_unlock_all()");
     if (counts)
         plan.two_steps = AdvisoryPlan::TwoSteps{
-            {{}, claim_key(t, postgres_due_rows, false)},
-            update_claimed_row(t, {t.set_next_attempt()})};
+            {{}, claim_key(t, due_rows, false)}, update_claimed_row(t, {t.set_next_attempt()})};
     return plan;
 }
 
@@ -255,7 +455,7 @@ QueuePlan postgres_plan(TableSql t) {
         inspection_plan(t, select_due_queues(t, queues), row_columns)};
     if (postgres::can_resume(t)) plan.probe = postgres::probe_plan(t);
     if (t.table.has_ordered_batches())
-        plan.sequences = postgres_sequence_plan(t, t.lock_or_skip(postgres::change_by_claim(t)));
+        plan.sequences = postgres::sequence_plan(t, t.lock_or_skip(postgres::change_by_claim(t)));
     return plan;
 }
 

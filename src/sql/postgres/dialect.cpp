@@ -1,14 +1,19 @@
 // The PostgreSQL dialect. Needs version 12 for MATERIALIZED (and 11 for hashtextextended).
+#include "base/value_conversions.hpp"
 #include "sql/column_type_checks.hpp"
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
 #include "sql/failure_columns.hpp"
-#include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim_plan.hpp"
-#include "sql/postgres/lists.hpp"
 #include "sql/postgres/partitions.hpp"
 #include "sql/postgres/privileges.hpp"
+#include "sql/postgres/settle_and_renew.hpp"
 #include "sql/text.hpp"
+
+#include <fmt/format.h>
+
+#include <iterator>
+#include <optional>
 
 namespace rowq::detail::sql {
 
@@ -90,16 +95,72 @@ public:
         return "(" + column + " -> -1 ->> " + literal(key) + ")";
     }
     Statement catalog_columns(const Table& table) const override {
-        return postgres_columns(*this, table);
+
+        // Reports a domain as its base type, and an enum as MySQL does.
+        // Returns no rows if the table does not exist.
+        Sql text;
+        text
+            << "SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd'"
+               " THEN format_type(t.typbasetype, t.typtypmod)"
+               " WHEN t.typtype = 'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel), ','"
+               " ORDER BY enumsortorder) || ')' FROM pg_enum WHERE enumtypid = t.oid)"
+               " ELSE format_type(a.atttypid, a.atttypmod) END,"
+               " NOT (a.attnotnull OR t.typnotnull), a.attgenerated <> '',"
+               " CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)"
+               " FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum"
+               " AND a.attgenerated = ''), t.typdefault) END"
+               ", CASE getdatabaseencoding() WHEN 'UTF8' THEN 4 ELSE 1 END"
+               " FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid"
+               " WHERE a.attrelid = to_regclass("
+            << literal(quote_table(table.name()))
+            << ") AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
+        return text.build(*this);
     }
     Statement catalog_indexes(const Table& table) const override {
-        return postgres_indexes(*this, table);
+
+        // Reports any column order other than ASC NULLS LAST as descending, because it too forces a sort.
+        // If all partitions have an index of their own with the same definition, reports one of those too.
+        Sql text;
+        text
+            << "SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text),"
+               " i.indoption[CAST(k.position AS integer) - 1] <> 0,"
+               " pg_get_expr(i.indpred, i.indrelid)"
+               " FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
+               " JOIN pg_am m ON m.oid = c.relam AND m.amname = 'btree'"
+               " CROSS JOIN LATERAL unnest(CAST(i.indkey AS smallint[]))"
+               " WITH ORDINALITY AS k(number, position)"
+               " LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid"
+               " AND a.attnum = k.number AND k.number > 0"
+               " WHERE i.indexrelid = ANY(ARRAY(WITH rowq_leaves AS ("
+            << postgres_leaves(*this, table)
+            << ") SELECT min(indexrelid) FROM pg_index WHERE indrelid = ANY(ARRAY(TABLE rowq_leaves))"
+               " AND indisvalid AND NOT (SELECT relispartition FROM pg_class WHERE oid = indexrelid)"
+               " GROUP BY substring(pg_get_indexdef(indexrelid) FROM ' USING .*')"
+               " HAVING count(DISTINCT indrelid) = (SELECT count(*) FROM rowq_leaves)"
+               " UNION ALL SELECT indexrelid FROM pg_index WHERE indrelid = to_regclass("
+            << literal(quote_table(table.name()))
+            << "))) AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
+        return text.build(*this);
     }
     Statement catalog_unique_keys(const Table& table) const override {
-        return postgres_unique_keys(*this, table);
+
+        // An index does not cover a column whose own collation treats more values as equal.
+        return {
+            "SELECT CAST(indexrelid AS bigint), CAST(attname AS text) FROM pg_index"
+            " CROSS JOIN LATERAL generate_series(0, indnkeyatts - 1) AS k(position)"
+            " LEFT JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[position]"
+            " AND (attcollation = indcollation[position]"
+            " OR (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation))"
+            " WHERE indisunique AND indisvalid AND indpred IS NULL AND indrelid = to_regclass(" +
+            literal(quote_table(table.name())) + ") ORDER BY 1"};
     }
     std::optional<Statement> catalog_kind(const Table& table) const override {
-        return postgres_table_kind(*this, table);
+
+        return {
+            "SELECT CASE relkind WHEN 'p' THEN 'partitioned' WHEN 'v' THEN 'view' ELSE 'parent' END"
+            " FROM pg_class WHERE (relkind IN ('p', 'v') OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = oid))"
+            " AND oid = to_regclass(" +
+            literal(quote_table(table.name())) + ")"};
     }
     bool checks_ids() const noexcept override { return true; }
     std::vector<std::string> schema_warnings(
@@ -109,11 +170,40 @@ public:
             warnings.push_back(std::move(warning));
         return warnings;
     }
-    std::string list_of(std::span<const Id> ids) const override { return postgres_list(ids); }
+    std::string list_of(std::span<const Id> ids) const override {
+        std::string list = "{";
+        for (const auto& id : ids) {
+            if (list.size() > 1) list += ',';
+            if (const auto* number = std::get_if<std::int64_t>(&id)) {
+                fmt::format_to(std::back_inserter(list), "{}", *number);
+                continue;
+            }
+            list += '"';
+            for (const char c : std::get<std::string>(id)) {
+                if (c == '"' || c == '\\') list += '\\';
+                list += c;
+            }
+            list += '"';
+        }
+        return list + '}';
+    }
     std::string list_of(
         std::span<const Id>, std::span<const Timestamp> tokens,
         const TimeEncoding& encoding) const override {
-        return postgres_list(tokens, encoding);
+
+        // Jobs from one claim share a token, so the formatted text is reused.
+        std::string list = "{", element;
+        std::optional<Timestamp> last;
+        for (const Timestamp token : tokens) {
+            if (token != last) {
+                element = encoding.encode_as_text(token);
+                if (!encoding.is_epoch) element = fmt::format("\"{}Z\"", element);
+                last = token;
+            }
+            if (list.size() > 1) list += ',';
+            list += element;
+        }
+        return list + '}';
     }
     std::optional<Statement> read_only() const override {
         return Statement("SELECT 1 WHERE current_setting('transaction_read_only') = 'on'");

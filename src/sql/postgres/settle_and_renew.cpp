@@ -1,7 +1,6 @@
 #include "sql/postgres/settle_and_renew.hpp"
 
 #include "sql/fifo.hpp"
-#include "sql/postgres/lists.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 
@@ -148,6 +147,15 @@ LeasePlan::Guard postgres_lease_guard(const TableSql& t) {
             "SELECT set_config('idle_in_transaction_session_timeout', '" +
             std::to_string(std::min<std::int64_t>(t.table.lease().count(), INT32_MAX)) +
             "', true)")};
+}
+
+std::string postgres_widest_type(const CatalogColumn* column) {
+    if (column == nullptr) return "text";
+    std::string type = column->type; // such as "timestamp(3) with time zone"
+    if (const auto open = type.find('('); open != std::string::npos)
+        type.erase(open, type.find(')') + 1 - open);
+    if (type == "character") return "bpchar";
+    return type == "smallint" || type == "integer" ? "bigint" : type;
 }
 
 } // namespace rowq::detail::sql

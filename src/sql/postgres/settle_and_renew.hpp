@@ -25,4 +25,8 @@ inline constexpr const char* postgres_is_listed = " BETWEEN rowq_id AND rowq_id"
 [[nodiscard]] Sql postgres_is_unguarded(const TableSql& t);
 [[nodiscard]] LeasePlan::Guard postgres_lease_guard(const TableSql& t);
 
+// Returns an array element type that holds every value of the column, even if the column is widened
+// later. Returns "text" if `column` is null.
+[[nodiscard]] std::string postgres_widest_type(const CatalogColumn* column);
+
 } // namespace rowq::detail::sql

@@ -1,16 +1,30 @@
 // The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
 // Timestamps are stored as text in the format of base/value_conversions.hpp.
+#include "base/value_conversions.hpp"
 #include "sql/column_type_checks.hpp"
 #include "sql/create_table.hpp"
 #include "sql/failure_columns.hpp"
-#include "sql/sqlite/catalog.hpp"
 #include "sql/sqlite/claim_plan.hpp"
-#include "sql/sqlite/lists.hpp"
 #include "sql/text.hpp"
+
+#include <nlohmann/json.hpp>
 
 namespace rowq::detail::sql {
 
 namespace {
+
+std::string pragma(std::string_view function, const Table& table) {
+    std::string text = std::string(function) + "(" + literal(table.relation());
+    if (!table.schema().empty()) text += ", " + literal(table.schema());
+    return text + ")";
+}
+
+// Returns the SQL condition that a column is an alias of the rowid. Such a column is implicitly NOT
+// NULL and indexed.
+std::string is_rowid(const Table& table) {
+    return "(pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM " +
+           pragma("pragma_table_xinfo", table) + " WHERE pk > 0) = 1)";
+}
 
 class Sqlite final : public Dialect {
     // SQLite does not limit name lengths, so the limit of table descriptions applies.
@@ -73,13 +87,54 @@ public:
         return "instr(" + whole + ", " + part + ") > 0";
     }
     Statement catalog_columns(const Table& table) const override {
-        return sqlite_columns(*this, table);
+
+        Sql text;
+        text << "SELECT name, type, \"notnull\" = 0 AND NOT " << is_rowid(table)
+             << ", hidden IN (2, 3), CASE WHEN " << is_rowid(table)
+             << " THEN 'identity' ELSE dflt_value END FROM " << pragma("pragma_table_xinfo", table)
+             << " WHERE hidden <> 1 ORDER BY cid";
+        return text.build(*this);
     }
     Statement catalog_indexes(const Table& table) const override {
-        return sqlite_indexes(*this, table);
+
+        const bool schema = !table.schema().empty();
+        Sql text;
+        text
+            << "SELECT l.name, x.seqno, x.name, x.\"desc\", CASE WHEN l.partial THEN"
+               " (SELECT substr(flat, instr(upper(flat), ' WHERE ') + 7) FROM (SELECT"
+               " replace(replace(replace(s.sql, char(9), ' '), char(10), ' '), char(13), ' ') AS flat"
+               " FROM "
+            << (schema ? quote(table.schema()) + "." : "")
+            << "sqlite_master s WHERE s.type = 'index' AND s.name = l.name)) END FROM "
+            << pragma("pragma_index_list", table) << " l JOIN pragma_index_xinfo(l.name"
+            << (schema ? ", " + literal(table.schema()) : "")
+            << ") x ON x.key = 1 UNION ALL SELECT '(rowid)', 0, COALESCE((SELECT name FROM "
+            << pragma("pragma_table_xinfo", table) << " WHERE " << is_rowid(table)
+            << "), 'rowid'), 0, NULL FROM pragma_table_list(" << literal(table.relation())
+            << ") WHERE schema = " << literal(schema ? table.schema() : "main")
+            << " AND type = 'table' AND NOT wr ORDER BY 1, 2";
+        return text.build(*this);
     }
     Statement catalog_unique_keys(const Table& table) const override {
-        return sqlite_unique_keys(*this, table);
+
+        // An index does not cover a column whose own collation treats more values as equal. No pragma gives
+        // a column's collation, so this looks for an explicit BINARY on a table that names another.
+        const auto schema = table.schema().empty() ? "" : quote(table.schema()) + ".";
+        const auto definition = [&](const std::string& name) {
+            return "(SELECT sql FROM " + schema + "sqlite_master WHERE name = " + name +
+                   " COLLATE NOCASE)";
+        };
+        const auto of_table = definition(literal(table.relation()));
+        const auto is_stricter = "upper(x.coll) = 'BINARY' AND (" + of_table +
+                                 " LIKE '%collate%nocase%' OR " + of_table +
+                                 " LIKE '%collate%rtrim%') AND COALESCE(" + definition("l.name") +
+                                 ", " + of_table + ") LIKE '%collate%binary%'";
+        return {
+            "SELECT l.name, CASE WHEN " + is_stricter + " THEN NULL ELSE x.name END FROM " +
+            pragma("pragma_index_list", table) + " l JOIN pragma_index_xinfo(l.name" +
+            (table.schema().empty() ? "" : ", " + literal(table.schema())) +
+            ") x WHERE l.\"unique\" AND NOT l.partial AND x.key UNION ALL SELECT '(rowid)', name FROM " +
+            pragma("pragma_table_xinfo", table) + " WHERE " + is_rowid(table) + " ORDER BY 1"};
     }
     std::optional<Statement> catalog_kind(const Table& table) const override {
         return Statement(
@@ -87,11 +142,27 @@ public:
             "sqlite_master WHERE type = 'view' AND name = " + literal(table.relation()) +
             " COLLATE NOCASE");
     }
-    std::string list_of(std::span<const Id> ids) const override { return sqlite_list(ids); }
+    // Lists are JSON arrays. Integers are unquoted because 1 and '1' differ in SQLite.
+    std::string list_of(std::span<const Id> ids) const override {
+        nlohmann::json::array_t list;
+        list.reserve(ids.size());
+        for (const auto& each : ids)
+            std::visit([&](const auto& id) { list.emplace_back(id); }, each);
+        return nlohmann::json(std::move(list)).dump();
+    }
     std::string list_of(
         std::span<const Id>, std::span<const Timestamp> tokens,
         const TimeEncoding& encoding) const override {
-        return sqlite_list(tokens, encoding);
+
+        nlohmann::json::array_t list;
+        list.reserve(tokens.size());
+        for (const auto token : tokens) {
+            if (encoding.is_epoch)
+                list.emplace_back(std::get<std::int64_t>(encoding.encode(token)));
+            else
+                list.emplace_back(encoding.encode_as_text(token));
+        }
+        return nlohmann::json(std::move(list)).dump();
     }
     std::vector<std::string> type_problems(
         const Table& table, const Catalog& catalog) const override {

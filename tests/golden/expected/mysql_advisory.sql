@@ -40,6 +40,46 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     IS NULL ORDER BY `id` LIMIT ?2) THEN ?2 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE COALESCE(`id`
     NOT IN (?1...), true)) END;
 
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS
+    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP
+    LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `payload` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM
+    `jobs` WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
+
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
@@ -62,6 +102,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
+
+-- probing the head of the queue: ?1 excluded ids, ?2 limit -> id
+SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) ORDER BY
+    `id` LIMIT ?2;
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
@@ -107,9 +151,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, payload
+-- claim -> lock, id, attempt, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+    `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -123,6 +167,49 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
     IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
     `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE
+    (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
+    ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `retry_after`, `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?3 AND `retry_after`
+    <= ?4 AND COALESCE(`id` NOT IN (?5...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, payload, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE
+    (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
+    ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `retry_after`, `id` LIMIT ?6) THEN ?6 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`retry_after` >
+    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
+    COALESCE(`id` NOT IN (?5...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
@@ -143,9 +230,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, payload
+-- claim -> lock, id, attempt, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+    `retry_after`, `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -172,6 +260,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
+
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -215,9 +307,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, due time, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload` FROM
-    (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, due time, payload, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload`,
+    `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -299,9 +391,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
+    `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -316,6 +409,52 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN
     ?4 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after`
     <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?6...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
+    `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN
+    ?7 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority`
+    = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
+    `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
@@ -337,10 +476,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
-    @rowq_id;
+    `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -367,6 +506,11 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -464,10 +608,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, partition key, payload
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
-    @rowq_id;
+    CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -483,6 +627,54 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
     COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
     NOT IN (?4...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
+    COALESCE(`id` NOT IN (?7...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?8) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?4 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND COALESCE(`id`
+    NOT IN (?7...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
+    COALESCE(`id` NOT IN (?7...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?8) THEN ?8 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1
+    OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` =
+    ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
+    COALESCE(`id` NOT IN (?7...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
@@ -505,10 +697,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, partition key, payload
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs`
-    ON `id` = @rowq_id;
+    `retry_after`, CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -535,6 +727,11 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
+
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
+    NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -583,9 +780,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
+    `id` = @rowq_id;
 
 -- claim: ?1 now, ?2 excluded ids, ?3 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -599,6 +797,50 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
     `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS
+    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
+    `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS
+    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) THEN ?6 ELSE EXISTS (SELECT 1 FROM
+    `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2
+    AND `id` > ?3)) AND `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
@@ -619,10 +861,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
-    @rowq_id;
+    `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -659,6 +901,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
+
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
+    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -756,6 +1002,50 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
 -- claim
 SET @rowq_id = NULL;
 
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS
+    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP
+    LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, data, data, data
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
+    `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM
+    `jobs` WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
 -- claim: ?1 excluded ids, ?2 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
@@ -810,6 +1100,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
+
+-- probing the head of the queue: ?1 excluded ids, ?2 limit -> id
+SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) ORDER BY
+    `id` LIMIT ?2;
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;

@@ -77,6 +77,10 @@ SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1.
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
+-- probing the head of the queue: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
+SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `id` LIMIT ?3;
+
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
@@ -167,6 +171,11 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
+SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
+    ORDER BY `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -438,9 +447,10 @@ SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE 
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?7;
 
 -- claim: ?1 queue -> queue
-SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
-    WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups ORDER BY
-    rowq_group DESC LIMIT 1;
+SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs`
+    FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS
+    rowq_groups ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < (SELECT `queue`
+    FROM `jobs` FORCE INDEX (`claim`) ORDER BY `queue` DESC LIMIT 1);
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -606,6 +616,11 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
@@ -760,6 +775,12 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER
+    BY `priority`, `retry_after`, `id` LIMIT ?6;
+
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
@@ -850,9 +871,11 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
     = 1 END LIMIT ?7;
 
 -- claim: ?1 queue, ?2 subscription queue -> queue
-SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
-    FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
-    LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1;
+SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS
+    rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` =
+    ?2 ORDER BY `account` LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1) AS rowq_last
+    WHERE rowq_group < (SELECT `account` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 ORDER
+    BY `account` DESC LIMIT 1);
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -1006,6 +1029,11 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
+-- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
+    AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4;
+
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
 
@@ -1143,6 +1171,10 @@ SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1.
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
+-- probing the head of the queue: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
+SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `id` LIMIT ?3;
+
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
@@ -1230,6 +1262,11 @@ SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1
 -- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`select`, ?1...) - 1 FROM `main`.`Two "Words"` WHERE `select` IN (?1...) AND
     (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true);
+
+-- probing the head of the queue: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
+SELECT `The "Id"` FROM `main`.`Two "Words"` FORCE INDEX (`claim`) WHERE `select` = ?1 AND (`lease
+    end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true) ORDER BY `The
+    "Id"` LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue, ?2 skipped ids -> seen
 SELECT 1 FROM `main`.`Two "Words"` WHERE true AND `select` = ?1 AND COALESCE(`The "Id"` NOT IN

@@ -3,6 +3,7 @@
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 #include "support/old_snapshot.hpp"
+#include "support/sqlite_steps.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -12,6 +13,16 @@ namespace rowq::test { namespace {
 long long median_count(std::vector<long long> counts) {
     std::ranges::sort(counts);
     return counts[counts.size() / 2];
+}
+
+// The rows that the connection of `claims` has read so far.
+long long mysql_rows_read(const Claiming& claims) {
+    const detail::sql::Statement status("SHOW SESSION STATUS LIKE 'Handler_read%'");
+    const auto counters = detail::query::fetch(claims.queue().database, status, {});
+    long long sum = 0;
+    for (std::size_t i = 0; i < counters.rows(); ++i)
+        sum += detail::as_integer(counters.at(i, 1)).value_or(0);
+    return sum;
 }
 
 class FinishedHead : public QueueTest {};
@@ -65,20 +76,14 @@ TEST_P(WaitingHead, is_not_read_by_each_claim_and_runs_when_its_key_is_free) {
     session().run("UPDATE jobs SET account = id % 2 WHERE id <= 30000");
     Claiming holder(database(), jobs()), claims(database(), jobs(), "q", 2);
     auto first = holder.next(), second = holder.next();
-    const detail::sql::Statement status("SHOW SESSION STATUS LIKE 'Handler_read_next'");
-    const auto rows_read = [&] {
-        return detail::as_integer(
-                   detail::query::fetch(claims.queue().database, status, {}).at(0, 1))
-            .value_or(0);
-    };
     std::vector<long long> rows;
     for (int id = 30'001; id <= 30'041; ++id) {
-        const auto before = rows_read();
+        const auto before = mysql_rows_read(claims);
         auto claimed = claims.send({});
         ASSERT_EQ(claimed.rows.size(), 1U);
         ASSERT_EQ(id_of(claimed.rows.front()), std::to_string(id));
         claims.settle(std::move(claimed.rows.front()));
-        rows.push_back(rows_read() - before);
+        rows.push_back(mysql_rows_read(claims) - before);
     }
     EXPECT_GT(rows.front(), 29'000);
     EXPECT_LT(median_count(rows), 100);
@@ -88,6 +93,38 @@ TEST_P(WaitingHead, is_not_read_by_each_claim_and_runs_when_its_key_is_free) {
         ASSERT_NE(held, nullptr);
         claims.settle(std::move(held));
     }
+}
+
+class LongGroup : public QueueTest {};
+ROWQ_CASES(LongGroup, cases_of(ClaimStrategy::lease));
+
+TEST_P(LongGroup, is_not_read_by_the_claim_of_a_batch) {
+    if (postgres() && session().number("SHOW server_version_num") < 150000)
+        GTEST_SKIP() << "needs PostgreSQL 15";
+    insert_range(session(), 1, 20'000);
+    session().run(
+        "UPDATE jobs SET priority = -1, retry_after = " + literal(far_future) +
+        " WHERE id <= 10000");
+    // On MySQL and MariaDB, any search for the head reads the delayed jobs before it.
+    if (mysql()) session().run("UPDATE jobs SET priority = 0");
+    session().run("CREATE INDEX jobs_leased ON jobs(queue, locked_until)");
+    session().run(of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
+    const SqliteSteps counting;
+    detail::SubscriptionOptions options;
+    options.batch = 10;
+    Claiming claims(database(), jobs({.fifo = true}), "q", 2, options);
+    const auto work = [&]() -> long long {
+        if (mysql()) return mysql_rows_read(claims);
+        if (sqlite()) return SqliteSteps::count();
+        const std::string flush = "SELECT pg_stat_force_next_flush()";
+        static_cast<void>(detail::query::fetch(claims.queue().database, {flush}, {}));
+        session().run(flush);
+        return session().number(
+            "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'jobs'");
+    };
+    const auto before = work();
+    EXPECT_EQ(claims.claim(10).rows.size(), 10U);
+    EXPECT_LT(work() - before, 9'000);
 }
 
 }} // namespace rowq::test

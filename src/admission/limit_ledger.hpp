@@ -23,6 +23,7 @@ struct AccountId {
     std::string queue;
     LimitBucket bucket = queue_bucket;
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     auto operator<=>(const AccountId&) const = default;
 };
 

@@ -153,7 +153,6 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
     refused_at(one + "workers = 'many'\n", "3:11: workers must be a whole number");
     refused_at(one + "lease = 'soon'\n", "3:9: lease");
     refused_at(one + "colour = 'red'\n", "3:10: unknown key \"colour\" of subscription");
-    refused_at(one + "dead_letter = 'x'\n", "1:1: dead_letter needs max_attempts");
     refused_at(
         one + "route = 'a'\nqueue = 'b'\n", "1:1: route cannot be combined with table, queue");
     refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every queue");

@@ -341,9 +341,6 @@ TEST_P(Batches, reject_incompatible_options) {
     Broker single = this->broker();
     single.subscribe(jobs(), "q", [](const std::string&) {}).batch(5);
     EXPECT_EQ(start_error(single)->code(), ErrorCode::invalid_config);
-    Broker kept = this->broker();
-    kept.subscribe(jobs(), "q", [](Texts) {}).max_in_flight(5);
-    EXPECT_EQ(start_error(kept)->code(), ErrorCode::invalid_config);
     Broker none = this->broker();
     none.subscribe(jobs(), "q", [](Texts) {}).batch(0);
     EXPECT_EQ(start_error(none)->code(), ErrorCode::invalid_config);

@@ -86,7 +86,7 @@ TEST_P(Dialects, without_advisory_locks_reject_fifo) {
     broker.subscribe(jobs({.fifo = true}), "q", [](const std::string&) {});
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
-    EXPECT_NE(error->text().find("ordered delivery needs"), std::string::npos) << error->what();
+    EXPECT_NE(error->text().find("without advisory locks"), std::string::npos) << error->what();
 }
 
 TEST(CustomDialect, is_for_postgresql) {

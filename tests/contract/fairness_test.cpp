@@ -420,10 +420,10 @@ TEST_P(FairOnSqlite, unsupported_combinations_are_refused) {
         EXPECT_NE(text.find(words), std::string::npos) << words << ": " << text;
     };
     refuses(jobs(), "fair needs a partition key", [](Subscription s) { s.fair(); });
-    refuses(jobs(), "unordered_keys needs a", [](Subscription s) { s.unordered_keys(); });
-    refuses(jobs({.fifo = true}), "run jobs in order", [](Subscription s) { s.fair(); });
-    refuses(tenants(), "run jobs in order", [](Subscription s) { s.fair().ordered_by_key(); });
-    refuses(tenants(), "chooses the jobs itself", [](Subscription s) {
+    refuses(tenants().fifo(), "the queue's order", [](Subscription s) { s.fair(); });
+    refuses(tenants(), "opposite", [](Subscription s) { s.unordered_keys().ordered_by_key(); });
+    refuses(tenants(), "weight", [](Subscription s) { s.fair({{"a", 2}}).ordered_by_key(); });
+    refuses(tenants(), "both choose the jobs", [](Subscription s) {
         s.fair().sql({.claim = "SELECT id FROM jobs"});
     });
     refuses(tenants(), "from 1 to 1000", [](Subscription s) { s.fair({{"a", 0}}); });

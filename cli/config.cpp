@@ -198,6 +198,7 @@ void read_role(detail::Description& table, Role role, const std::string& name, E
     detail::add_time_column(table, role, column, is_generated.value_or(true));
     table.columns.at(table.count - 1).infers_generated = !is_generated.has_value();
     if (role == Role::id) table.id_format = read_id_format(options);
+    if (role == Role::unique_key) detail::add_column(table, Role::unique_slot, "unique_slot", true);
     if (role != Role::attempt) return;
     const auto first = options.get<std::int64_t>("from", "0 or 1").value_or(1);
     if (first != 0 && first != 1) options.reject("from must be 0 or 1");
@@ -220,7 +221,7 @@ void read_columns(detail::Description& table, Entry& entry) {
          {Role::id, Role::queue, Role::priority, Role::retry_after, Role::attempt,
           Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
           Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at,
-          Role::bucket}) {
+          Role::bucket, Role::unique_key}) {
         const bool found = entry.column(to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });

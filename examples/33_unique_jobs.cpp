@@ -1,21 +1,13 @@
 // Drops duplicate jobs, and merges a burst of changes into one job.
 #include "support/example_db.hpp"
 
-#include <rowq/control.hpp>
 #include <rowq/rowq.hpp>
-
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .queue("queue")
-                          .retry_after("retry_after")
-                          .payload("payload");
+#include <rowq/standard_table.hpp>
 
 int main() {
     using namespace std::chrono_literals;
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY AUTOINCREMENT, queue TEXT NOT NULL,"
-                 " retry_after TEXT NOT NULL, payload TEXT NOT NULL)");
     rowq::Broker broker{support::url};
-    rowq::migrate(broker); // the keys are stored in a control table
+    const auto jobs = rowq::create_standard_table(broker, {.name = "jobs", .unique_keys = true});
 
     rowq::Publisher<std::string> mail{broker, jobs, "mail"};
     const auto first = mail.push_unique("digest-ada", "ada", {.window = 24h});

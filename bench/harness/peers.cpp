@@ -58,6 +58,18 @@ void pg_boss_with_failures(const std::string& url, std::size_t workers, Stopwatc
     run_peer("pg_boss.mjs", url, workers, watch, "failures");
 }
 
+void pg_boss_with_groups(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_peer("pg_boss_groups.mjs", url, workers, watch);
+}
+
+double graphile_pushes(
+    const std::string& url, int callers, int batch, bool keyed, Seconds duration) {
+    return std::stod(run_script(
+        "graphile_pushes.mjs",
+        fmt::format(
+            "{} {} {} {} {}", test::literal(url), callers, batch, keyed, duration.count())));
+}
+
 SteadyLoadSummary graphile_steady_load(const std::string& url, Seconds duration) {
     std::istringstream output(run_script(
         "graphile_steady_load.mjs", fmt::format("{} {}", test::literal(url), duration.count())));

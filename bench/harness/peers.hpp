@@ -22,6 +22,13 @@ void graphile_with_retries(const std::string& url, std::size_t workers, Stopwatc
 void graphile_with_failures(const std::string& url, std::size_t workers, Stopwatch& watch);
 void pg_boss_with_failures(const std::string& url, std::size_t workers, Stopwatch& watch);
 
+// Runs the jobs of 1,000 groups, with a groupConcurrency of 5.
+void pg_boss_with_groups(const std::string& url, std::size_t workers, Stopwatch& watch);
+
+// Returns the jobs per second that concurrent `callers` add in batches, with or without a jobKey.
+[[nodiscard]] double graphile_pushes(
+    const std::string& url, int callers, int batch, bool keyed, Seconds duration);
+
 struct SteadyLoadSummary {
     double p50_wait = 0; // milliseconds
     double p99_wait = 0;

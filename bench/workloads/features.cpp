@@ -1,4 +1,5 @@
 // F1 to F4: what fairness and limits cost a queue whose database is a network hop away.
+#include "harness/peers.hpp"
 #include "workloads/comparison.hpp"
 #include "workloads/delaying_relay.hpp"
 #include "workloads/workloads.hpp"
@@ -28,6 +29,7 @@ struct Feature {
     bool fair = false;
     std::optional<Limit> limit = {};
     bool adds_tenants = false; // pushes the job of a new key every 100 ms
+    bool has_peer = false;     // pg-boss's groupConcurrency
 };
 
 struct FeatureResult {
@@ -104,14 +106,28 @@ FeatureResult run_feature(const WorkloadCase& run, const Feature& feature) {
         waits.empty() ? 1e3 * run.options.duration.count() : median(waits)};
 }
 
+double pg_boss_group_rate(const WorkloadCase& run) {
+    const auto database = make_database(run.server);
+    const DelayingRelay relay(*database, 2ms);
+    Stopwatch watch(
+        {.jobs = static_cast<long long>(5'000 * (1 + run.options.duration.count())),
+         .duration = run.options.duration,
+         .handler_time = feature_job_time});
+    pg_boss_with_groups(relay.url(), 64, watch);
+    return watch.jobs_per_second();
+}
+
 void compare_features(
     const WorkloadCase& run, const std::vector<Feature>& features, double target) {
     std::vector<Comparison> rates(features.size()), trips(features.size()), waits(features.size());
+    Comparison peer;
     for (int round = 0; round < run.options.rounds; ++round) {
         const auto plain = run_feature(run, {.keys = 0});
         for (std::size_t i = 0; i < features.size(); ++i) {
             const auto result = run_feature(run, features[i]);
             rates[i].add_round(result.jobs_per_second, plain.jobs_per_second);
+            if (features[i].has_peer && run.server == Server::postgres && has_peers())
+                peer.add_round(result.jobs_per_second, pg_boss_group_rate(run));
             if (run.server != Server::sqlite)
                 trips[i].add_round(
                     100 * result.round_trips_per_job, 100 * plain.round_trips_per_job);
@@ -126,6 +142,7 @@ void compare_features(
         trips[i].print("", "round trips per 100 jobs", "plain queue");
         waits[i].print("", "ms until a new key starts", "time of a job", {.at_most = 2});
     }
+    peer.print("", "jobs/s, concurrency", "pg-boss");
 }
 
 } // namespace
@@ -156,7 +173,8 @@ void key_limits(const WorkloadCase& run) {
     compare_features(
         run,
         {{.name = "concurrency",
-          .limit = Limit{.queue = "default", .per_key = true, .concurrency = 5}},
+          .limit = Limit{.queue = "default", .per_key = true, .concurrency = 5},
+          .has_peer = true},
          {.name = "rate",
           .limit = Limit{.queue = "default", .per_key = true, .rate = Rate{100, 1s}}}},
         0.75);

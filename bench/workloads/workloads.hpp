@@ -32,6 +32,9 @@ void fair_keys(const WorkloadCase& run);                     // F1, features.cpp
 void fair_keys_beside_delayed_ones(const WorkloadCase& run); // F2, features.cpp
 void queue_limits(const WorkloadCase& run);                  // F3, features.cpp
 void key_limits(const WorkloadCase& run);                    // F4, features.cpp
+void shared_publisher(const WorkloadCase& run);              // F5, pushes.cpp
+void unique_pushes(const WorkloadCase& run);                 // F6, pushes.cpp
+void unique_batches(const WorkloadCase& run);                // F7, pushes.cpp
 
 void ordered_batches(const WorkloadCase& run);             // F8, claim_costs.cpp
 void claims_behind_finished_jobs(const WorkloadCase& run); // F9, claim_costs.cpp

@@ -280,6 +280,9 @@ private:
                 "rowq may overwrite this column with a JSON array of failures.";
         if (const auto* c = take({"last_error", "error", "error_message"}, is_text))
             add("last_error", *c, "Receives the message of the latest failure.");
+        if (take({"unique_slot"}, is_integer) == nullptr) return;
+        if (const auto* c = take({"unique_key"}, [](const auto&) { return true; }))
+            add("unique_key", *c, "The key of a unique job. rowq also maintains unique_slot.");
     }
 
     // Integer ids and due times already give jobs an order.

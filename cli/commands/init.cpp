@@ -21,6 +21,7 @@ struct InitCommand {
     bool keep_done = false;
     bool partition_key = false;
     bool distributed = false;
+    bool unique_keys = false;
 };
 
 detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
@@ -28,6 +29,7 @@ detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCo
     options.notify_trigger = command.trigger;
     options.keep_done = command.keep_done;
     options.partition_key = command.partition_key;
+    options.unique_keys = command.unique_keys;
     options.bucket = options.distributed = command.distributed;
     if (command.distributed && options.strategy != ClaimStrategy::lease)
         throw UsageError("--distributed needs the lease strategy: leave --claim and --key out");
@@ -84,6 +86,10 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
             "--distributed", command->distributed,
             "Citus: spread each queue over the data nodes by a bucket column")
         ->excludes("--fifo", "--fifo-order", "--trigger");
+    init->add_flag(
+            "--unique-keys", command->unique_keys,
+            "Add the columns and the index for unique jobs, also to an existing table")
+        ->excludes("--distributed");
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

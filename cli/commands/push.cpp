@@ -253,7 +253,7 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
                 if (prints) output.append(result_line(globals, result));
             }
         } else {
-            publisher.push(count, encode, options, [&](std::size_t row, const Id& id) {
+            publisher.push({}, count, encode, options, [&](std::size_t row, const Id& id) {
                 if (row == 0) output = LineSpool();
                 if (prints) output.append(id_line(globals, id));
             });

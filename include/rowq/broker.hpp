@@ -62,8 +62,9 @@ public:
     ///   job that may be in flight under a row or advisory lock or with a Tx, two for each lease
     ///   subscription (at most eight in total for those without a Tx), plus two. On SQLite, every
     ///   subscription counts as a lease subscription without a Tx. On a server, background tasks
-    ///   add six for each table that has control tables, and one for retention. With an explicit
-    ///   size they share the pool, so a blocked one can delay other work for a few seconds.
+    ///   add six for each table that has control tables, one for retention and one for unique keys.
+    ///   Pushes that find no free connection add up to 16 more. With an explicit size, the tasks
+    ///   share the pool, so a blocked one can delay other work for a few seconds.
     BrokerOptions& pool_size(std::size_t connections) {
         config_.pool_size = connections;
         return *this;

@@ -38,7 +38,7 @@ struct HandleCall {
 /// One call of Publisher::push() or push_many(). Valid only during Middleware::publish().
 struct PublishCall {
     std::string_view table = {}; ///< as written in the table description
-    std::string_view queue = {}; ///< empty if the table has no queue column
+    std::string_view queue = {}; ///< the publisher's, or empty; a NewJob may name another
     std::size_t count = 0;       ///< the number of jobs
     bool stores_headers = false; ///< the table has a `headers` column
     PushOptions options = {};    ///< middleware may change them before it calls `next`

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/broker.hpp>
+#include <rowq/client_session.hpp>
 #include <rowq/codec.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/job_codec.hpp>
@@ -38,6 +39,10 @@ struct InsertStatement {
 
 namespace detail {
 
+template <class T>
+concept PushSession = SupportedSession<T> || std::same_as<std::remove_cvref_t<T>, Tx> ||
+    std::derived_from<std::remove_cvref_t<T>, ClientSession>;
+
 class PublisherCore {
 public:
     ROWQ_API PublisherCore(
@@ -51,22 +56,21 @@ public:
     // A callback that receives each new job's id; push() then returns no ids. If the transaction is
     // retried, the calls restart at index 0. The ids are final only once push() has returned.
     using IdSink = std::function<void(std::size_t index, const Id& id)>;
-    // Inserts all jobs or none. The overloads use a new transaction, a handler's transaction and
-    // the user's own session, respectively.
-    ROWQ_API std::vector<Id> push(
-        std::size_t count, const EncodeJob& encode, const PushOptions& options,
-        const IdSink& sink = {});
-    [[nodiscard]] ROWQ_API std::vector<Id> push(
-        TxState& tx, std::size_t count, const EncodeJob& encode, const PushOptions& options);
-    [[nodiscard]] ROWQ_API std::vector<Id> push(
-        NativeSession session, std::size_t count, const EncodeJob& encode,
-        const PushOptions& options);
-    // Where a push with unique keys writes. Default: in a new transaction.
+    // Where a push writes. Default: in a new transaction.
     struct Destination {
         TxState* tx = nullptr;
         std::optional<NativeSession> session = {};
+        ClientSession* client = nullptr;
     };
-    // Encodes only the jobs that it inserts, in ascending order.
+    struct JobOptions {
+        const PushOptions& options;
+        std::string_view queue;
+    };
+    // Inserts all jobs or none. `each` is empty, or has an element for each job.
+    ROWQ_API std::vector<Id> push(
+        const Destination& to, std::size_t count, const EncodeJob& encode,
+        const PushOptions& options, const IdSink& sink = {}, std::span<const JobOptions> each = {});
+    // Encodes only the jobs that it tries to insert.
     [[nodiscard]] ROWQ_API std::vector<PushResult> push_unique(
         const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
         const UniqueOptions& options);
@@ -75,9 +79,7 @@ public:
 
 private:
     struct State;
-    struct Request;
     class Push;
-    class KeyedPush;
     std::unique_ptr<State> state_;
 };
 
@@ -126,64 +128,57 @@ public:
     /// Jobs are encoded and sent in chunks of 512 KiB or 1,000 rows. Later chunks are encoded
     /// inside the transaction, possibly on another thread, so a codec must not push.
     std::vector<Id> push_many(std::span<const T> jobs, const PushOptions& options = {}) {
-        return core_.push(jobs.size(), encoded(jobs), options);
+        return core_.push({}, jobs.size(), encoded(jobs), options);
     }
     /// Enqueues a braced list of jobs: `push_many({"a", "b"})`.
     std::vector<Id> push_many(std::initializer_list<T> jobs, const PushOptions& options = {}) {
         return push_many(std::span(jobs.begin(), jobs.size()), options);
     }
-
-    /// Enqueues in a handler's transaction, on that transaction's database. New jobs become
-    /// visible, and subscriptions are woken, only when the handler's job is acked.
-    /// @throws Error as push(job) and Tx::run().
-    Id push(Tx& tx, const T& job, const PushOptions& options = {}) {
-        return std::move(push_many(tx, std::span(&job, 1), options).front());
-    }
-    /// Enqueues several jobs in a handler's transaction and returns their ids in order.
-    std::vector<Id> push_many(Tx& tx, std::span<const T> jobs, const PushOptions& options = {}) {
-        return core_.push(detail::Access::state(tx), jobs.size(), encoded(jobs), options);
-    }
-    /// Enqueues a braced list of jobs in a handler's transaction: `push_many(tx, {"a", "b"})`.
-    std::vector<Id> push_many(
-        Tx& tx, std::initializer_list<T> jobs, const PushOptions& options = {}) {
-        return push_many(tx, std::span(jobs.begin(), jobs.size()), options);
+    /// Enqueues jobs that each have their own options and queue, in one transaction.
+    std::vector<Id> push_many(std::span<const NewJob<T>> jobs, const PushOptions& options = {}) {
+        return push_each({}, jobs, options);
     }
 
-    /// Enqueues on your own connection (the outbox pattern).
+    /// Enqueues on your own connection (the outbox pattern), or in a handler's transaction.
     ///
     /// The job commits with the open transaction, or immediately if there is none. A rejected job
-    /// leaves your transaction intact. Session settings are not changed.
+    /// leaves your transaction intact. Session settings are not changed. With a Tx, the job becomes
+    /// visible when the handler's job is acked, and errors act as in Tx::run().
     ///
-    /// @param session A PGconn*, MYSQL* or sqlite3* (include <rowq/native/..>), or another
-    ///   library's object (include <rowq/bridges/..>). No other thread may use it during the call.
-    ///   Only the session's own timeouts apply.
+    /// @param session A Tx, a PGconn*, MYSQL* or sqlite3* (include <rowq/native/..>), another
+    ///   library's object (include <rowq/bridges/..>), or a ClientSession. No other thread may use
+    ///   a connection during the call. Only the session's own timeouts apply.
     /// @throws Error `invalid_config` if the session is busy or is for a different kind of database
     ///   than the broker; otherwise as push(job). On MySQL and MariaDB, ErrorCause::conflict means
     ///   that the server has rolled your transaction back.
-    template <detail::SupportedSession Session>
+    template <detail::PushSession Session>
     Id push(Session&& session, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(session, std::span(&job, 1), options).front());
     }
     /// Enqueues all jobs or none on your own connection and returns their ids in order.
-    template <detail::SupportedSession Session>
+    template <detail::PushSession Session>
     std::vector<Id> push_many(
         Session&& session, std::span<const T> jobs, const PushOptions& options = {}) {
-        return core_.push(
-            detail::SessionOf<std::remove_cvref_t<Session>>::of(session), jobs.size(),
-            encoded(jobs), options);
+        return core_.push(destination(session), jobs.size(), encoded(jobs), options);
     }
     /// Enqueues a braced list of jobs on your own connection: `push_many(session, {"a", "b"})`.
-    template <detail::SupportedSession Session>
+    template <detail::PushSession Session>
     std::vector<Id> push_many(
         Session&& session, std::initializer_list<T> jobs, const PushOptions& options = {}) {
         return push_many(session, std::span(jobs.begin(), jobs.size()), options);
     }
+    /// Enqueues jobs that each have their own options and queue, on your own connection.
+    template <detail::PushSession Session>
+    std::vector<Id> push_many(
+        Session&& session, std::span<const NewJob<T>> jobs, const PushOptions& options = {}) {
+        return push_each(destination(session), jobs, options);
+    }
 
     /// Enqueues a job unless an unfinished job of this queue has the same key; see OnConflict. A
-    /// duplicate is a result, not an error. Needs the control tables.
+    /// duplicate is a result, not an error. Needs Table::unique_key() and the control tables.
     ///
     /// @param key 1 to 255 bytes of UTF-8 without zero bytes. Case-sensitive.
-    /// @throws Error `schema` without the control tables, `invalid_config` for an invalid key or
+    /// @throws Error `schema` without those or the index, `invalid_config` for an invalid key or
     ///   options that the table does not support; otherwise as push().
     PushResult push_unique(
         const std::string& key, const T& job, const UniqueOptions& options = {}) {
@@ -197,26 +192,16 @@ public:
         const std::vector<UniqueJob<T>>& jobs, const UniqueOptions& options = {}) {
         return unique_many({}, jobs, options);
     }
-    /// Like push_unique(), in a handler's transaction, which must be on the broker's database.
-    PushResult push_unique(
-        Tx& tx, const std::string& key, const T& job, const UniqueOptions& options = {}) {
-        return unique_one({.tx = &detail::Access::state(tx)}, key, job, options);
-    }
-    /// Like push_many_unique(), in a handler's transaction.
-    std::vector<PushResult> push_many_unique(
-        Tx& tx, const std::vector<UniqueJob<T>>& jobs, const UniqueOptions& options = {}) {
-        return unique_many({.tx = &detail::Access::state(tx)}, jobs, options);
-    }
-    /// Like push_unique(), on your own connection to the broker's database; see push(session, job).
+    /// Like push_unique(), in a transaction on the broker's database; see push(session, job).
     /// Other pushes of the key wait for your commit. Also reads through the broker's connections.
-    template <detail::SupportedSession Session>
+    template <detail::PushSession Session>
     PushResult push_unique(
         Session&& session, const std::string& key, const T& job,
         const UniqueOptions& options = {}) {
         return unique_one(destination(session), key, job, options);
     }
     /// Like push_many_unique(), on your own connection.
-    template <detail::SupportedSession Session>
+    template <detail::PushSession Session>
     std::vector<PushResult> push_many_unique(
         Session&& session, const std::vector<UniqueJob<T>>& jobs,
         const UniqueOptions& options = {}) {
@@ -249,7 +234,19 @@ private:
     using Destination = detail::PublisherCore::Destination;
     template <class Session>
     [[nodiscard]] static Destination destination(Session& session) {
-        return {.session = detail::SessionOf<std::remove_cvref_t<Session>>::of(session)};
+        if constexpr (std::same_as<Session, Tx>)
+            return {.tx = &detail::Access::state(session)};
+        else if constexpr (std::derived_from<Session, ClientSession>)
+            return {.client = &session};
+        else
+            return {.session = detail::SessionOf<std::remove_cvref_t<Session>>::of(session)};
+    }
+    std::vector<Id> push_each(
+        const Destination& to, std::span<const NewJob<T>> jobs, const PushOptions& options) {
+        std::vector<detail::PublisherCore::JobOptions> each;
+        for (const auto& one : jobs) each.push_back({one.options, one.queue});
+        const auto encode = [&](std::size_t i) { return encode_(jobs[i].job); };
+        return core_.push(to, jobs.size(), encode, options, {}, each);
     }
     [[nodiscard]] PushResult unique_one(
         const Destination& to, const std::string& key, const T& job, const UniqueOptions& options) {

@@ -43,4 +43,13 @@ struct PushOptions {
     TraceContext trace = {};
 };
 
+/// A job with its own options and queue, for Publisher::push_many().
+template <class T>
+struct NewJob {
+    T job; ///< the job, as for Publisher::push()
+    /// Each option that is set overrides that of the call. Headers and columns are merged by name.
+    PushOptions options = {};
+    std::string queue = {}; ///< a queue of the publisher's table; default: the publisher's queue
+};
+
 } // namespace rowq

@@ -36,6 +36,9 @@ struct StandardTableOptions {
     /// Has Citus distribute the table; see docs/citus.md. Needs the lease strategy. Not with
     /// `fifo_order` or `trigger`.
     bool distributed = false;
+    /// Adds the columns and the index for Publisher::push_unique(), also to an existing table. Not
+    /// with `distributed`.
+    bool unique_keys = false;
 };
 
 /// Describes the standard table, without connecting. Thread safe.
@@ -54,8 +57,8 @@ struct StandardTableOptions {
 /// it is safe when several processes call it at once, and only reads if everything is in place.
 /// After a failure or a crash, the next call completes the work.
 ///
-/// An existing table keeps its columns and rows. If it has `processed_at` or `partition_key`, so
-/// does the description, even if the options omit them.
+/// An existing table keeps its columns and rows. If it has `processed_at`, `partition_key` or
+/// unique keys, so does the description, even if the options omit them.
 ///
 /// If the database user may create the table but not the control tables, the observer gets a
 /// warning and the table stays unregistered. Each call then repeats the DDL, which on PostgreSQL

@@ -382,6 +382,14 @@ public:
         return with(detail::Role::bucket, column, true);
     }
 
+    /// Sets the nullable column for the keys of Publisher::push_unique(): text, or `varbinary(255)`
+    /// on MySQL and MariaDB. The table also needs a nullable `bigint` column named `unique_slot`
+    /// and a unique index; see docs/unique-jobs.md. Workers refuse a description that omits them.
+    [[nodiscard]] constexpr Table unique_key(std::string_view column) const {
+        return with(detail::Role::unique_key, column, true)
+            .with(detail::Role::unique_slot, "unique_slot", true);
+    }
+
     /// Restricts rowq to the rows that meet an SQL condition, such as `kind = 'email'`. Other rows
     /// are not claimed, counted, listed, redriven or purged. Call at most once.
     /// @param condition At most 1,024 bytes, without parameters or table-qualified column names.

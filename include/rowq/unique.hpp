@@ -12,22 +12,23 @@
 
 namespace rowq {
 
-/// What a push does if an unfinished job of its queue, the *twin*, has the same key.
+/// What a push does if an unfinished job of its queue, the *existing job*, has the same key.
 enum class OnConflict : std::uint8_t {
-    keep, ///< inserts nothing, whether the twin waits or runs
-    /// Deletes a waiting twin and inserts the new job (debounce). If the twin runs, the new job
-    /// waits until it has finished.
+    keep, ///< inserts nothing, whether the existing job waits or runs
+    /// Deletes the key's waiting jobs and inserts the new job (debounce). If the existing job runs,
+    /// the new job is deferred until it has ended.
     replace,
-    /// Inserts nothing if the twin waits. If it runs, the new job waits until it has finished.
+    /// Inserts nothing if the existing job waits. If it runs, the new job is deferred.
     follow,
 };
 
 /// Options for Publisher::push_unique().
 struct UniqueOptions {
-    /// Anything but `keep` requires a `retry_after` column or a FIFO table.
+    /// What to do if the key is taken.
     OnConflict on_conflict = OnConflict::keep;
     /// Keeps the key taken for this long after the push, even if the job finishes or is deleted
-    /// earlier. 0 to 100 years. Requires OnConflict::keep. Default: only while it is unfinished.
+    /// earlier. 0 to 100 years. Requires OnConflict::keep. Only pushes with a window observe one.
+    /// Default: the key is taken only while the job is unfinished.
     std::chrono::microseconds window{0};
     PushOptions push = {}; ///< the options of the new job
 };
@@ -41,18 +42,18 @@ struct UniqueJob {
 
 /// What a push with a unique key did.
 enum class PushOutcome : std::uint8_t {
-    inserted,      ///< the key was free
-    duplicate,     ///< nothing was inserted
-    replaced,      ///< the new job took the place of a waiting twin
-    queued_behind, ///< the new job waits for a twin that is running
+    inserted,  ///< the key was free
+    duplicate, ///< nothing was inserted
+    replaced,  ///< the new job took the place of a waiting one
+    deferred,  ///< the new job waits for one that is running or being cancelled
 };
 
-/// Returns the enumerator's name, such as "queued_behind".
+/// Returns the enumerator's name, such as "deferred".
 [[nodiscard]] ROWQ_API std::string_view to_string(PushOutcome outcome) noexcept;
 
 /// The result of a push with a unique key.
 struct PushResult {
-    Id id = {};                                  ///< the new job, or the twin of a duplicate
+    Id id = {}; ///< the new job, or the existing job for a duplicate
     PushOutcome outcome = PushOutcome::inserted; ///< what the push did
 
     /// Compares all members.

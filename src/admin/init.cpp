@@ -6,6 +6,7 @@
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "sql/recommended_indexes.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <rowq/error.hpp>
 
@@ -17,21 +18,23 @@ namespace rowq::detail::admin {
 
 namespace {
 
-// On MySQL the indexes are part of CREATE TABLE, which does nothing if the table exists.
-void add_missing_indexes(control::Schema& schema, const sql::Dialect& dialect, const Table& table) {
-    if (sql::index_advice(dialect, table, schema.job_table_catalog()).empty()) return;
-    for (const auto& statement : sql::required_indexes_ddl(dialect, table)) {
+// Another process may be adding the same indexes or columns.
+void add_missing(control::Schema& schema, const std::vector<std::string>& statements) {
+    for (const auto& statement : statements) {
         try {
             schema.write(statement);
         } catch (const Error& error) {
-            if (error.cause() != ErrorCause::duplicate) throw;
+            const bool has_column = error.sqlstate() == "42701" || error.sqlstate() == "42S21" ||
+                                    error.server_text().starts_with("duplicate column");
+            if (error.cause() != ErrorCause::duplicate && !has_column) throw;
         }
     }
 }
 
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 // Returns the options that match the table.
-sql::InitOptions check_created(db::Database& database, const sql::InitOptions& options) {
+sql::InitOptions check_created(db::Database& database, sql::InitOptions options) {
+    options.unique_keys = false; // init() adds them
     const Table table(sql::init_description(options));
     const auto catalog = read_columns(database, table);
     const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
@@ -76,7 +79,12 @@ bool init(
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
-    if (table.fifo() || table.keyed()) add_missing_indexes(schema, dialect, table);
+    // On MySQL the indexes are part of CREATE TABLE, which does nothing if the table exists.
+    if ((table.fifo() || table.keyed()) &&
+        !sql::index_advice(dialect, table, schema.job_table_catalog()).empty())
+        add_missing(schema, sql::required_indexes_ddl(dialect, table));
+    if (options.unique_keys && !table.bucketed())
+        add_missing(schema, sql::unique_key_ddl({dialect, table, schema.job_table_catalog()}));
     return catalog.columns.empty();
 }
 
@@ -92,7 +100,8 @@ bool is_initialized(
     const auto registered = control::look_up_registration(schema).registration;
     return registered ==
                control::registration_of(control::with_registered_key(table, registered)) &&
-           sql::index_advice(dialect, table, catalog).empty();
+           sql::index_advice(dialect, table, catalog).empty() &&
+           (!options.unique_keys || sql::has_unique_index({dialect, table, catalog}));
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is
@@ -133,6 +142,7 @@ std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions
     for (auto& statement : sql::dialect_for(database.kind()).init_ddl(options))
         statements.push_back(std::move(statement));
     statements.push_back(schema.statements().insert_registration(settings, false));
+    if (options.unique_keys) statements.push_back(schema.statements().register_unique_keys());
     return statements;
 }
 

@@ -1,6 +1,5 @@
 #include "admin/job_lookup.hpp"
 
-#include "admin/unique_key_lookup.hpp"
 #include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
 #include "query/bind.hpp"
@@ -115,13 +114,10 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
         for (const auto& column : view.t.catalog.columns) {
             Value value = std::move(result.at(0, position++));
             if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
+            if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
             if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
                 value = rowq::to_string(*details.job.id);
             details.columns.emplace_back(column.name, std::move(value));
-        }
-        if (details.job.id && !view.is_dead_letter_table) {
-            if (auto found = find_unique_key(tables.target(), *details.job.id))
-                details.unique_key = std::move(found->key);
         }
         return details;
     }

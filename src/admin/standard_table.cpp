@@ -17,9 +17,9 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         options.lock_key.empty() || options.claim == ClaimStrategy::advisory,
         "only the advisory strategy has a lock key: set claim to ClaimStrategy::advisory");
     require(
-        !options.distributed ||
-            (options.claim == ClaimStrategy::lease && !options.fifo_order && !options.trigger),
-        "a distributed table needs the lease strategy, and can have no fifo_order or trigger");
+        !options.distributed || (options.claim == ClaimStrategy::lease && !options.fifo_order &&
+                                 !options.trigger && !options.unique_keys),
+        "a distributed table needs the lease strategy, and can have no fifo_order, trigger or unique_keys");
     return {
         .table = options.name,
         .strategy = options.claim,
@@ -29,7 +29,8 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .fifo_order = options.fifo_order,
         .partition_key = options.partition_key,
         .bucket = options.distributed,
-        .distributed = options.distributed};
+        .distributed = options.distributed,
+        .unique_keys = options.unique_keys};
 }
 
 } // namespace

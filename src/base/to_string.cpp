@@ -46,8 +46,7 @@ std::string_view to_string(CancelResult result) noexcept {
 }
 
 std::string_view to_string(PushOutcome outcome) noexcept {
-    return enum_name(
-        outcome, std::array{"inserted"sv, "duplicate"sv, "replaced"sv, "queued_behind"sv});
+    return enum_name(outcome, std::array{"inserted"sv, "duplicate"sv, "replaced"sv, "deferred"sv});
 }
 
 std::string_view to_string(JobState state) noexcept { return enum_name(state, job_state_names); }

@@ -1,6 +1,7 @@
 // Starts and stops the subscriptions of a broker.
 #include "broker/broker_core.hpp"
 
+#include "broker/key_upkeep.hpp"
 #include "broker/signal_guard.hpp"
 #include "claim/cancellation.hpp"
 #include "claim/open_queue.hpp"
@@ -109,6 +110,7 @@ BrokerConfig checked(BrokerConfig options) {
 db::Options database_options(const BrokerConfig& options) {
     db::Options result;
     result.pool_size = options.pool_size == 0 ? spare_connections : options.pool_size;
+    result.pool_growth = options.pool_size == 0 ? 16 : 0;
     result.connect_timeout = options.connect_timeout;
     result.statement_timeout = options.statement_timeout;
     result.dialect = options.dialect;
@@ -137,6 +139,7 @@ BrokerCore::~BrokerCore() {
     timeouts_.clear();
     schedules_.runners().clear();
     for (auto& agent : agents_) agent.stop();
+    key_upkeep_.clear();
     retention_.reset();
     if (monitor_) monitor_->stop();
     // Consumers wake each other, so join all of them before destroying any.
@@ -257,6 +260,7 @@ void BrokerCore::start() {
     router_->start_polling();
     for (auto& agent : agents_) agent.start();
     for (auto& runner : schedules_.runners()) runner.service().start();
+    for (auto& service : key_upkeep_) service.start();
     if (retention_->has_work()) retention_->service().start();
 }
 
@@ -271,6 +275,12 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
         if (database_->pool() != nullptr) add_connections(count);
     };
     if (retention_.emplace(runtime_, consumers).has_work()) grow_pool(1);
+    key_upkeep_.clear();
+    for (const auto& consumer : consumers) {
+        if (consumer->config().table.has(Role::unique_key))
+            key_upkeep_.emplace_back(runtime_, broker::key_upkeep(*consumer));
+    }
+    if (!key_upkeep_.empty()) grow_pool(1);
     schedules_.open(
         runtime_, *database_, *notifier_, options_, subscriptions_, [this](std::string_view table) {
             const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
@@ -303,12 +313,14 @@ void BrokerCore::stop_services() {
     std::vector<std::future<void>> signed_off;
     for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
     bool ended = retention_->service().wait(deadline);
+    for (const auto& service : key_upkeep_) ended = ended && service.wait(deadline);
     for (const auto& one : signed_off)
         ended = ended && one.wait_until(deadline) == std::future_status::ready;
     if (!ended) database_->set_shutdown_deadline(deadline);
     database_->close();
     for (auto& agent : agents_) agent.stop();
     retention_->service().stop();
+    for (auto& service : key_upkeep_) service.stop();
     for (auto& runner : schedules_.runners()) runner.service().stop();
 }
 
@@ -340,6 +352,7 @@ void BrokerCore::stop_and_wait() {
     request_stop();
     for (auto& agent : agents_) agent.announce_shutdown();
     retention_->service().request_stop();
+    for (auto& service : key_upkeep_) service.request_stop();
     for (auto& runner : schedules_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});

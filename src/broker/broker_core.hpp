@@ -98,7 +98,7 @@ private:
     std::optional<broker::WakeRouter> router_;                       // set before started_
     std::list<broker::TableAgent> agents_;                           // set before started_
     broker::BrokerSchedules schedules_;
-    std::list<runtime::Service> timeouts_;
+    std::list<runtime::Service> timeouts_, key_upkeep_;
     std::optional<broker::Retention> retention_;
     runtime::Service stopper_; // performs a stop() that a callback asked for
 };

@@ -95,9 +95,6 @@ TableAgent::TableAgent(
           .name = worker_name(),
           .version = std::string(version()),
           .started_at = as_wall_time(started_at_)},
-      unique_keys_(
-          queue_.database, consumers_.front()->config().table, queue_.clock, statement_limits_,
-          [this](const std::string& queue) { wake_process(queue_.table.name(), queue); }),
       reading_(
           runtime,
           [this](Time now) {
@@ -319,15 +316,14 @@ void TableAgent::collect_counters() {
 
 TableAgent::Time TableAgent::prune(Time now) {
     if (!has_control_tables()) return runtime::never;
-    attempt("update rowq_unique_keys", [&](const auto&) { unique_keys_.sweep(now); });
-    if (now < next_pruning_) return next_tick(600ms);
+    if (now < next_pruning_) return next_pruning_;
     next_pruning_ = now + pruning_interval;
     attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
     attempt("delete the old usage of limits", [&](const auto&) {
         control::LimitStore store(queue_.database, table_name(), statement_limits_);
         if (store.locate() == control::TableAccess::readable) store.prune_usage();
     });
-    return next_tick(600ms);
+    return next_pruning_;
 }
 
 // Claims report outages and table locks, so this stays silent about them.

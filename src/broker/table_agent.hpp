@@ -5,7 +5,6 @@
 #include "broker/queue_names.hpp"
 #include "consume/consumer.hpp"
 #include "control/cancel_requests.hpp"
-#include "control/key_sweeper.hpp"
 #include "control/shared_state.hpp"
 #include "runtime/service.hpp"
 
@@ -108,7 +107,6 @@ private:
     Time next_heartbeat_{};
 
     // For pruning_.
-    control::KeySweeper unique_keys_;
     Time next_pruning_{};
 
     std::promise<void> signed_off_;

@@ -19,6 +19,8 @@ std::optional<Registration> decode_registration(
     Registration found{
         as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
         parse_fifo_order(order.value_or(""))};
+    if (found.claim.ends_with(sql::unique_keys_mark))
+        found.claim.resize(found.claim.size() - sql::unique_keys_mark.size());
     const auto strategy = parse_claim(found.claim);
     const bool advisory = strategy == ClaimStrategy::advisory;
     if (!strategy || advisory == found.lock_key.empty() ||
@@ -146,6 +148,10 @@ void register_table(Schema& schema, const Table& table, const RegisterOptions& o
         schema.write(schema.statements().insert_registration(wanted, options.replace));
     // Of several concurrent registrations, the first insert wins.
     require_no_conflict(schema, table);
+    if (schema.job_table_catalog().find("unique_slot") == nullptr) return;
+    const auto stored = schema.read(schema.statements().select_registration());
+    if (stored.rows() > 0 && as_text(stored.at(0, 0)) == wanted.claim)
+        schema.write(schema.statements().register_unique_keys());
 }
 
 bool unregister_table(Schema& schema) {

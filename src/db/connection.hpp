@@ -30,6 +30,7 @@ struct Limits {
     bool spare = false;
     // The transaction's isolation level. Empty: READ COMMITTED, or SQLite's only level.
     std::optional<Isolation> isolation = {};
+    bool grows_pool = false; // see Pool::acquire_or_grow()
 };
 
 // Notified repeatedly, on the waiting thread, while a run is blocked by another session's lock.

@@ -67,6 +67,7 @@ struct Options {
     std::chrono::milliseconds acquire_timeout{30'000};
     std::shared_ptr<const PostgresDialect> dialect = {}; // null: standard PostgreSQL
     ConnectHooks hooks = {};
+    std::size_t pool_growth = 0; // see Pool::acquire_or_grow()
 };
 
 // The server's version and capabilities, detected when connecting.

@@ -163,6 +163,28 @@ PooledConnection Pool::acquire(std::stop_token stop, bool spare) {
     return fill_slot(spare);
 }
 
+// The slot joins the pool only with its connection, so that no waiter gets one that cannot be filled.
+PooledConnection Pool::acquire_or_grow() {
+    std::unique_lock lock(mutex_);
+    if (!closed_ && taken_ >= size_ && growth_left_ > 0) {
+        --growth_left_;
+        lock.unlock();
+        try {
+            auto connection = open_connection();
+            lock.lock();
+            idle_.reserve(++size_);
+            ++grown_;
+            ++taken_;
+            return {*this, std::move(connection), false};
+        } catch (const Error&) {
+            lock.lock();
+            ++growth_left_;
+        }
+    }
+    lock.unlock();
+    return acquire();
+}
+
 PooledConnection Pool::acquire_spare(std::mutex& turn, std::stop_token stop) {
     {
         const std::lock_guard lock(turn);
@@ -192,6 +214,7 @@ PooledConnection Pool::try_acquire_idle() {
 
 void Pool::reserve(std::size_t size) {
     const std::lock_guard lock(mutex_);
+    size += grown_;
     if (size <= size_) return;
     idle_.reserve(size); // so that free_slot() never allocates
     size_ = size;

@@ -64,6 +64,11 @@ public:
     // fails, and `closed` if the pool is closed or a stop is requested.
     [[nodiscard]] PooledConnection acquire(std::stop_token stop = {}, bool spare = false);
 
+    // Like acquire(), but enlarges a busy pool instead of waiting, by at most allow_growth()
+    // connections in total. If the server refuses the new connection, it waits after all.
+    [[nodiscard]] PooledConnection acquire_or_grow();
+    void allow_growth(std::size_t connections) noexcept { growth_left_ = connections; }
+
     // Like acquire() with `spare`, for claims, which may keep their connection for hours. It
     // therefore ignores acquire_timeout. Callers that share the mutex `turn` enter the wait queue
     // one at a time, so subscriptions take turns regardless of their number of workers.
@@ -132,6 +137,8 @@ private:
 
     mutable std::mutex mutex_;
     std::size_t size_ = 0;
+    std::size_t grown_ = 0; // the part of size_ that acquire_or_grow() has added
+    std::size_t growth_left_ = 0;
     std::size_t taken_ = 0;
     std::size_t spares_ = 0; // slots in taken_ that were acquired with `spare`
     bool closed_ = false;

@@ -30,7 +30,9 @@ private:
 } // namespace
 
 ServerDatabase::ServerDatabase(const Options& options)
-    : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout) {}
+    : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout) {
+    pool_.allow_growth(options.pool_growth);
+}
 
 std::unique_ptr<Connection> ServerDatabase::connect_for_pool() {
     auto [connection, server] = connect();
@@ -63,7 +65,8 @@ Results ServerDatabase::transact(const Work& work, Limits limits) {
     for (bool again = false;; again = true) {
         try {
             return retry_on_moved_row([&] {
-                const auto connection = pool_.acquire({}, limits.spare);
+                const auto connection =
+                    limits.grows_pool ? pool_.acquire_or_grow() : pool_.acquire({}, limits.spare);
                 Transaction transaction(
                     *connection, {.begin = true, .commit = true, .limits = limits});
                 return work(transaction);

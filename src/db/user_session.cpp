@@ -1,14 +1,107 @@
 #include "db/user_session.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace rowq::detail::db {
+
+namespace {
+
+class ClientUserSession final : public UserSession {
+public:
+    ClientUserSession(ClientSession& client, Kind kind) noexcept : client_(client), kind_(kind) {}
+
+    [[nodiscard]] bool in_transaction() const noexcept override { return client_.in_transaction(); }
+
+private:
+    Results execute(
+        std::string_view before, std::span<const Call> calls, std::string_view after) override {
+        if (!before.empty()) command(before);
+        Results results;
+        for (const Call& call : calls) results.push_back(send(call));
+        if (!after.empty()) command(after);
+        return results;
+    }
+    void command(std::string_view text) override { client_.execute(std::string(text), {}); }
+    [[nodiscard]] bool is_atomic(std::span<const Call> calls) const override {
+        return calls.size() == 1 || (kind_ == Kind::postgres && in_transaction());
+    }
+    Result send(const Call& call);
+    [[nodiscard]] std::string rewritten(const Call& call, std::vector<Value>& values) const;
+
+    ClientSession& client_;
+    Kind kind_;
+};
+
+Result ClientUserSession::send(const Call& call) {
+    std::vector<Value> values;
+    const auto text = rewritten(call, values);
+    for (auto& value : values) {
+        if (const auto* time = std::get_if<Timestamp>(&value))
+            value = format_timestamp(*time) + (kind_ == Kind::postgres ? "+00" : "");
+    }
+    const bool is_mysql = kind_ == Kind::mysql || kind_ == Kind::mariadb;
+    auto rows = client_.execute(is_mysql ? with_mysql_settings(text) : text, values);
+    if (is_mysql && rows.empty() && text.starts_with("INSERT"))
+        rows = client_.execute("SELECT LAST_INSERT_ID() FROM DUAL WHERE LAST_INSERT_ID() > 0", {});
+    Result result;
+    for (auto& row : rows) {
+        result.columns = row.size();
+        std::ranges::move(row, std::back_inserter(result.values));
+    }
+    return result;
+}
+
+// Gives each use of a parameter its own placeholder and value. rowq's statements have no comments,
+// and escape a quote by doubling it.
+std::string ClientUserSession::rewritten(const Call& call, std::vector<Value>& values) const {
+    const auto style = client_.placeholders();
+    const std::string& source = call.query->text();
+    const char* const end = source.data() + source.size();
+    std::string text;
+    char quote = 0;
+    for (const char* next = source.data(); next != end;) {
+        const char c = *next++;
+        if (quote == 0 && (c == '$' || c == '?')) {
+            std::size_t number = 0;
+            next = std::from_chars(next, end, number).ptr;
+            values.push_back(call.parameters.at(number - 1));
+            text += style == Placeholders::dollar_number ? "$" + std::to_string(values.size())
+                    : style == Placeholders::percent_s   ? "%s"
+                                                         : "?";
+            continue;
+        }
+        if (c == quote)
+            quote = 0;
+        else if (quote == 0 && (c == '\'' || c == '"' || c == '`'))
+            quote = c;
+        text.append(c == '%' && style == Placeholders::percent_s ? 2 : 1, c);
+    }
+    return text;
+}
+
+} // namespace
+
+std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind) {
+    return std::make_unique<ClientUserSession>(client, kind);
+}
+
+std::string with_mysql_settings(std::string statement) {
+    constexpr std::string_view verb = "INSERT";
+    if (!statement.starts_with(verb)) return statement;
+    return fmt::format(
+        "/*M! SET STATEMENT {0}, {1} FOR */ INSERT /*+ SET_VAR({0}) SET_VAR({1}) */{2}",
+        "time_zone = '+00:00'", "sql_mode = 'STRICT_ALL_TABLES'",
+        std::string_view(statement).substr(verb.size()));
+}
 
 void reject_user_connection(std::string_view why) {
     throw Error(
@@ -34,12 +127,20 @@ void check_library(std::string_view given, std::string_view needed) {
 
 Results UserSession::run(std::span<const Call> calls, Frame frame) {
     std::string_view before, after;
-    if (frame.begin) {
+    if (!begun_ && calls.empty()) return {};
+    if (!begun_ && !(frame.commit && is_atomic(calls))) {
         in_user_transaction_ = in_transaction();
         before = in_user_transaction_ ? "SAVEPOINT rowq_push" : "BEGIN";
         begun_ = true;
     }
-    if (frame.commit) after = in_user_transaction_ ? "RELEASE SAVEPOINT rowq_push" : "COMMIT";
+    if (frame.commit && begun_)
+        after = in_user_transaction_ ? "RELEASE SAVEPOINT rowq_push" : "COMMIT";
+    std::vector<Call> all;
+    if (frame.commit && !notifications.empty()) {
+        all.assign(calls.begin(), calls.end());
+        all.insert(all.end(), notifications.begin(), notifications.end());
+        calls = all;
+    }
     auto results = execute(before, calls, after);
     if (frame.commit) begun_ = false;
     return results;
@@ -55,7 +156,7 @@ void UserSession::undo() noexcept {
     }
 }
 
-bool write_atomically(UserSession& session, const UserWork& work) {
+void write_atomically(UserSession& session, const std::function<Results(Transaction&)>& work) {
     const auto once = [&] {
         try {
             Transaction transaction(session, {.begin = true, .commit = true});
@@ -65,12 +166,8 @@ bool write_atomically(UserSession& session, const UserWork& work) {
             throw;
         }
     };
-    if (session.in_transaction()) {
-        once();
-        return false;
-    }
+    if (session.in_transaction()) return once();
     retry_on_conflict(nullptr, once);
-    return true;
 }
 
 } // namespace rowq::detail::db

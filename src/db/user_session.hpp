@@ -2,8 +2,12 @@
 #pragma once
 
 #include "db/connection.hpp"
+#include "db/database_kind.hpp"
+
+#include <rowq/client_session.hpp>
 
 #include <functional>
+#include <memory>
 #include <span>
 #include <string_view>
 
@@ -20,9 +24,10 @@ void check_library(std::string_view given, std::string_view needed);
 // not close the connection, so only the application's own timeouts apply.
 class UserSession : public Runner {
 public:
-    // `frame.begin` sets a savepoint if the application has a transaction open, and otherwise
-    // begins one. `frame.commit` releases the savepoint or commits. After a failure, undo()
-    // restores the application's transaction, unless the server has ended it.
+    // The first run sets a savepoint if the application has a transaction open, and otherwise
+    // begins one. `frame.commit` releases the savepoint or commits. A push of one statement needs
+    // neither, unless a failure would abort the transaction. After a failure, undo() restores the
+    // application's transaction, unless the server has ended it.
     Results run(std::span<const Call> calls, Frame frame) final;
 
     // Rolls back the unfinished savepoint or transaction that run() began. Ignores errors: they
@@ -32,22 +37,34 @@ public:
     // Whether the connection has a transaction open. Never called while statements are executing.
     [[nodiscard]] virtual bool in_transaction() const noexcept = 0;
 
+    std::vector<Call>
+        notifications; // sent with the last run of a push; their results follow its own
+
 protected:
     // Executes `before`, the calls and `after` in order, and throws at the first failure like
     // Connection::run(). `before` and `after` are transaction control statements and may be empty.
-    // Any session settings that the calls need last until `after`; on MySQL, until destruction.
+    // Any session settings that the calls need last until `after`; on MySQL, at most until destruction.
     virtual Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) = 0;
     virtual void command(std::string_view text) = 0;
+    // Whether a push that consists of these calls can do without a savepoint or transaction.
+    [[nodiscard]] virtual bool is_atomic(std::span<const Call> calls) const {
+        return calls.size() == 1;
+    }
 
 private:
     bool begun_ = false;
     bool in_user_transaction_ = false; // the application already had a transaction open
 };
 
-// Runs `work` atomically. Returns true if it was committed, or false if it joined the application's
-// transaction, which the application must commit. Conflicts are retried only in the first case.
-using UserWork = std::function<Results(Transaction&)>;
-bool write_atomically(UserSession& session, const UserWork& work);
+[[nodiscard]] std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind);
+
+// Makes a MySQL or MariaDB insert use UTC and strict mode, whatever the session's settings. Each
+// server takes the other's syntax for a comment. Other statements are returned unchanged.
+[[nodiscard]] std::string with_mysql_settings(std::string statement);
+
+// Runs `work` atomically. It joins the application's transaction if there is one. Otherwise it is
+// committed, and conflicts are retried.
+void write_atomically(UserSession& session, const std::function<Results(Transaction&)>& work);
 
 } // namespace rowq::detail::db

@@ -118,6 +118,11 @@ Findings check_role_options(const Table& table, const sql::Catalog& catalog, int
         if (described.role == Role::attempt) check_attempt(table, *column, max_attempts, findings);
         if (is_time(described.role)) check_time_format(described, *column, findings);
     }
+    if (!table.has(Role::unique_slot) && catalog.find("unique_slot") != nullptr)
+        findings.push_back(
+            {ErrorCode::invalid_config,
+             "the description omits the table's unique keys, so two jobs of a key could run at once",
+             "add unique_key to the description, or unique_keys to the standard table's options"});
     return findings;
 }
 

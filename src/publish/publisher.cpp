@@ -1,18 +1,12 @@
 // The publisher: inserts all jobs of one push in a single transaction.
+#include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "db/handler_transaction.hpp"
 #include "notify/notifier.hpp"
-#include "publish/column_values.hpp"
-#include "publish/multi_row_inserts.hpp"
-#include "publish/publish_middleware.hpp"
-#include "publish/publisher_state.hpp"
-#include "query/bind.hpp"
-#include "sql/dialect.hpp"
-#include "sql/insert.hpp"
-#include "table/description.hpp"
+#include "publish/unique_push.hpp"
 
 #include <rowq/publisher.hpp>
 
@@ -20,12 +14,7 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <optional>
-#include <span>
+#include <set>
 #include <utility>
 
 namespace rowq::detail {
@@ -35,20 +24,77 @@ namespace {
 // The longest delay of a push, 100 years, so that due times fit in databases and clocks.
 constexpr std::chrono::hours max_push_delay(24 * 36'525);
 
-// A round trip ends with the row that reaches this many bytes. Even if escaping doubles its size, a
-// multi-row insert stays within 1 MiB, the smallest max_allowed_packet in common use.
-constexpr std::size_t max_chunk_bytes = 1U << 19U;
+// Returns the options of one job: its own, and those of the call that it does not set.
+PushOptions merged_options(PushOptions own, const PushOptions& common) {
+    if (!own.delay && !own.due_at) {
+        own.delay = common.delay;
+        own.due_at = common.due_at;
+    }
+    if (!own.priority) own.priority = common.priority;
+    if (!own.partition_key) own.partition_key = common.partition_key;
+    if (own.trace.traceparent.empty()) own.trace = common.trace;
+    own.columns.insert(common.columns.begin(), common.columns.end());
+    if (!common.headers) return own;
+    auto members = own.headers ? split_json_object(own.headers->text()) : JsonMembers();
+    if (!members) return own; // ColumnValues reports it
+    for (auto& member : split_json_object(common.headers->text()).value_or(JsonMembers())) {
+        if (std::ranges::count(*members, member.name, &JsonMember::name) == 0)
+            members->push_back(std::move(member));
+    }
+    own.headers = join_json_object(*members);
+    return own;
+}
 
 } // namespace
 
+struct PublisherCore::State {
+    [[nodiscard]] Error with_context(const Error& error) const {
+        return error.at(table.name(), queue.empty() ? table.name() : queue);
+    }
+    [[noreturn]] void reject(std::string_view text) const {
+        throw with_context({ErrorCode::invalid_config, text});
+    }
+    [[nodiscard]] Error as_failure(const Error& error) const;
+    [[nodiscard]] std::shared_ptr<db::Database> open() const;
+    [[nodiscard]] Inserts::Settings check(
+        std::string_view to, const PushOptions& options, std::size_t jobs) const;
+    [[nodiscard]] std::function<void()> wake_callback(const std::string& woken) const;
+
+    // Returns send(options), called inside the middleware if there is any.
+    using Send = std::function<std::vector<Id>(const PushOptions&)>;
+    std::vector<Id> publish(std::size_t count, const PushOptions& options, const Send& send) const;
+    void call_middleware(std::size_t index, PublishCall& call, const Middleware::Next& last) const;
+
+    // A publisher may outlive its broker, and middleware may own a publisher.
+    std::weak_ptr<db::Database> broker_database;
+    std::shared_ptr<const Clock> clock;
+    std::weak_ptr<notify::Notifier> notifier;
+    Table table;
+    std::string queue;
+    bool row_mode;
+    std::weak_ptr<Observer> observer;
+    std::vector<std::weak_ptr<Middleware>> middleware = {};
+    std::mutex unique_mutex = {};
+    std::optional<UniqueTable> unique = {}; // set once, by the first unique push
+    // Set once a push has shown that the server reports ids. Until then, ids are checked before the
+    // commit.
+    std::atomic<bool> returns_ids{false};
+    InsertCache inserts = {};
+    db::OwningProcess process = {};
+};
+
 std::shared_ptr<db::Database> PublisherCore::State::open() const {
+    process.check("publisher");
     if (auto database = broker_database.lock()) return database;
     throw with_context(
         {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
 }
 
-ColumnValues PublisherCore::State::check(const PushOptions& options, std::size_t jobs) const {
+Inserts::Settings PublisherCore::State::check(
+    std::string_view to, const PushOptions& options, std::size_t jobs) const {
     process.check("publisher");
+    if (!table.has(Role::queue) && !to.empty())
+        reject("the table has no queue column: omit the queue name");
     const auto require_column = [&](bool given, Role role) {
         if (given && !table.has(role))
             reject(fmt::format(
@@ -68,176 +114,219 @@ ColumnValues PublisherCore::State::check(const PushOptions& options, std::size_t
         due < Timestamp{} || due - max_push_delay > clock->now())
         reject("a job's due time must be between 1970 and 100 years from now");
     try {
-        return {table, queue, options, jobs};
+        return {std::string(to), options, {table, to, options, jobs}};
     } catch (const Error& error) {
         throw with_context(error);
     }
 }
 
-// Executes one push: sends its rows in batches and collects their ids.
+void PublisherCore::State::call_middleware(
+    std::size_t index, PublishCall& call, const Middleware::Next& last) const {
+    if (index == middleware.size()) return last();
+    const auto next = middleware[index].lock();
+    if (!next)
+        throw with_context(
+            {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
+    bool called = false;
+    next->publish(call, [&] {
+        if (std::exchange(called, true))
+            reject("middleware called next twice: to retry a push, call push() again");
+        call_middleware(index + 1, call, last);
+    });
+}
+
+std::vector<Id> PublisherCore::State::publish(
+    std::size_t count, const PushOptions& options, const Send& send) const {
+    if (middleware.empty() || count == 0) return send(options);
+    static_cast<void>(open()); // middleware is not called once its broker is gone
+    PublishCall call{table.name(), queue, count, table.has(Role::headers), options};
+    std::optional<std::vector<Id>> ids; // not call.ids, which middleware may change
+    std::optional<Error> failure;
+    call_middleware(0, call, [&] {
+        try {
+            call.ids = ids.emplace(send(call.options));
+        } catch (const Error& error) {
+            failure = error;
+            throw;
+        }
+    });
+    if (ids) return std::move(*ids);
+    // The details tell the caller whether the insert may have been committed after all.
+    if (failure) throw Error(ErrorCode::publish, failure->text(), failure->details());
+    throw with_context(
+        {ErrorCode::publish,
+         "nothing was written, because middleware returned without a successful call of next"});
+}
+
+// Executes one push in the transaction that the caller chose, and wakes its queues.
 class PublisherCore::Push {
 public:
     Push(
-        State& state, const sql::Dialect& dialect, const Request& request,
-        const ColumnValues& columns)
+        State& state, const Destination& to, const EncodeJob& encode,
+        std::vector<Inserts::Settings> settings)
         : state_(state),
-          request_(request),
-          columns_(columns),
-          inserts_(state.inserts, dialect, columns.shape()) {
-        if (inserts_.next_size(request.count) > 1) id_step_ = dialect.id_step();
+          to_(to),
+          inserts_{
+              {sql::dialect_for(database_->kind()), state.table},
+              state.inserts,
+              *state.clock,
+              encode,
+              std::move(settings)} {
+        for (const auto& one : inserts_.settings) queues_.insert(one.queue);
     }
 
-    [[nodiscard]] std::vector<Id> execute(db::Database& database, const State::RunTransaction& run);
+    [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
+    [[nodiscard]] std::vector<PushResult> unique(
+        std::span<const std::string> keys, const UniqueOptions& options);
 
 private:
-    [[nodiscard]] std::vector<db::Call> calls(std::size_t& next) const;
-    void read_ids(db::Results results, std::span<const db::Call> calls);
-    [[nodiscard]] std::optional<Id> id_of(
-        std::size_t row, const db::Call& call, const db::Result& result) const;
-    // True if the insert returns the id column. Otherwise the server reports its auto-increment
-    // value, which may belong to another column.
-    [[nodiscard]] bool returns_ids() const noexcept {
-        return !inserts_.single_row().outputs.empty();
-    }
+    void open_session();
+    void transact(const db::Database::Work& work, db::Limits limits);
+    [[nodiscard]] const UniqueTable& unique_table();
+    void wake() const;
 
     State& state_;
-    const Request& request_;
-    const ColumnValues& columns_;
-    MultiRowInserts inserts_;
-    std::optional<sql::Statement> id_step_;
-    std::int64_t step_ = 1;
-    std::vector<Id> ids_;
-    std::size_t streamed_ = 0; // ids passed to the sink
+    const Destination& to_;
+    const std::shared_ptr<db::Database> database_ = state_.open();
+    // HandlerTransaction is the only implementation of TxState.
+    db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
+    Inserts inserts_;
+    std::set<std::string> queues_;
+    std::shared_ptr<notify::Notifier>
+        notifier_; // owns the statement of the session's notifications
+    std::unique_ptr<db::UserSession> session_;
 };
 
-std::vector<Id> PublisherCore::Push::execute(
-    db::Database& database, const State::RunTransaction& run) {
-    std::size_t next = 0;
-    // Encode the first batch before the transaction begins. Usually it is the only one.
-    auto batch = calls(next);
-    const bool single_message = next == request_.count;
-    bool retry = false;
-    run(database, [&](db::Transaction& transaction) {
-        ids_.clear();
-        streamed_ = 0;
-        if (!request_.sink) ids_.reserve(request_.count);
-        if (std::exchange(retry, true) && !single_message) {
-            next = 0;
-            batch = calls(next);
+void PublisherCore::Push::open_session() {
+    if (to_.client != nullptr) session_ = db::wrap_client(*to_.client, database_->kind());
+    if (to_.session) {
+        db::check_library(to_.session->library, db::library_of(database_->kind()));
+        if (to_.session->handle == nullptr)
+            throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
+        session_ = database_->wrap_connection(to_.session->handle);
+    }
+    if (session_) notifier_ = state_.notifier.lock();
+    if (!notifier_) return;
+    for (const auto& queue : queues_) {
+        if (auto call = notifier_->transactional_call(state_.table.name(), queue))
+            session_->notifications.push_back(std::move(*call));
+    }
+}
+
+// `limits` apply only to a transaction of rowq's own. Pushes that wait for a unique key must leave a
+// connection free, because the key's holder and lease renewals need one. Only a push that had to
+// wait accepts that limit: running handlers may hold all the connections that it allows.
+void PublisherCore::Push::transact(const db::Database::Work& work, db::Limits limits) {
+    if (session_) return db::write_atomically(*session_, work);
+    if (handler_ != nullptr)
+        return static_cast<void>(handler_->run(db::library_of(database_->kind()), work));
+    try {
+        db::retry_on_conflict(*database_, [&] { return database_->transact(work, limits); });
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::lock_not_available || limits.lock.count() == 0 ||
+            database_->pool() == nullptr)
+            throw;
+        transact(work, {.spare = true});
+    }
+}
+
+void PublisherCore::Push::wake() const {
+    for (const auto& queue : queues_) {
+        if (handler_ != nullptr)
+            handler_->after_commit(state_.wake_callback(queue));
+        else if (!session_)
+            state_.wake_callback(queue)();
+        else if (!session_->in_transaction())
+            wake_process(state_.table.name(), queue);
+    }
+}
+
+std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
+    if (count == 0) return {};
+    // Encode the first chunk before the transaction begins. Usually it is the only one.
+    std::size_t next = 0, streamed = 0;
+    auto chunk = inserts_.chunk(next, count);
+    const bool single_chunk = next == count;
+    std::vector<Id> ids;
+    const auto read_ids = [&](const db::Results& results) {
+        for (std::size_t i = 0; i < chunk.rows.size(); ++i) {
+            for (auto& id : inserts_.ids(chunk.rows[i], results[i])) {
+                if (sink)
+                    sink(streamed++, id);
+                else
+                    ids.push_back(std::move(id));
+            }
         }
-        while (next < request_.count) {
-            read_ids(transaction.run(batch), batch);
-            batch.clear();
-            batch = calls(next);
+    };
+    bool retry = false;
+    const auto work = [&](db::Transaction& transaction) {
+        ids.clear();
+        streamed = 0;
+        if (std::exchange(retry, true) && !single_chunk) chunk = inserts_.chunk(next = 0, count);
+        while (next < count) {
+            read_ids(transaction.run(std::exchange(chunk.calls, {})));
+            chunk = inserts_.chunk(next, count);
         }
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
         // rows, and a sink may throw.
-        if (!request_.sink && (returns_ids() ? request_.count == 1 : state_.returns_ids.load())) {
-            read_ids(transaction.finish(batch), batch);
-        } else {
-            read_ids(transaction.run(batch), batch);
-            static_cast<void>(transaction.finish({}));
-            state_.returns_ids = true;
-        }
-        return db::Results{};
+        const bool at_once =
+            !sink && (inserts_.t.dialect.returns_rows() ? count == 1 : state_.returns_ids.load());
+        read_ids(at_once ? transaction.finish(chunk.calls) : transaction.run(chunk.calls));
+        state_.returns_ids = true;
+        return at_once ? db::Results() : transaction.finish({});
+    };
+    open_session();
+    transact(work, {.grows_pool = true});
+    wake();
+    return ids;
+} catch (const Error& error) {
+    throw state_.as_failure(error);
+}
+
+// Reads without the mutex, so concurrent first pushes may each inspect the table.
+const UniqueTable& PublisherCore::Push::unique_table() {
+    std::unique_lock lock(state_.unique_mutex);
+    if (state_.unique) return *state_.unique;
+    lock.unlock();
+    auto opened = UniqueTable::open(database_->kind(), state_.table, [&](const std::string& text) {
+        const db::Query query(text);
+        const std::array calls{db::make_call(query)};
+        if (handler_ == nullptr || database_->kind() != db::Kind::sqlite)
+            return database_->read(calls).front();
+        // The handler may hold the only connection of an in-memory database.
+        return handler_->run("sqlite3", [&](db::Transaction& in) { return in.run(calls); }).front();
     });
-    return std::move(ids_);
+    lock.lock();
+    return state_.unique ? *state_.unique : state_.unique.emplace(std::move(opened));
 }
 
-// Builds the calls of one round trip, starting at row `next` and advancing it. Each row gets its
-// own timestamp, so that the jobs of one push stay in order.
-std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
-    query::NewRow written;
-    written.attempt = state_.table.first_attempt();
-    written.status = state_.table.value(Status::pending);
-    written.priority = request_.options.priority.value_or(0);
-    written.headers = columns_.headers();
-    if (const auto& key = request_.options.partition_key) written.partition_key = parameter(*key);
-    query::Inputs inputs;
-    inputs.queue = state_.queue;
-    inputs.row = &written;
-    const auto due_time = state_.table.time(Role::retry_after);
-    const bool first = next == 0;
-    std::vector<db::Call> rows;
-    const std::size_t end = std::min(request_.count, next + MultiRowInserts::max_rows);
-    rows.reserve(end - next);
-    std::size_t bytes = 0;
-    for (; next < end && bytes < max_chunk_bytes; ++next) {
-        auto values = columns_.of_job(request_.encode(next));
-        written.values = values;
-        inputs.now = state_.clock->now();
-        inputs.due_at = inputs.now + request_.options.delay.value_or(std::chrono::microseconds{0});
-        if (request_.options.due_at)
-            inputs.due_at = *request_.options.due_at + std::chrono::microseconds(next);
-        inputs.due_at = due_time.round_due_time(inputs.due_at, inputs.now);
-        rows.push_back(query::bind(inserts_.single_row(), inputs));
-        for (const auto& value : rows.back().parameters) bytes += size_of(value);
+std::vector<PushResult> PublisherCore::Push::unique(
+    std::span<const std::string> keys, const UniqueOptions& options) try {
+    if (keys.empty()) return {};
+    open_session();
+    const PushTransaction transaction{
+        [&](const auto& work) {
+            transact(work, {.lock = std::chrono::milliseconds(250), .grows_pool = true});
+        },
+        handler_ != nullptr || session_,
+        handler_ != nullptr || (session_ && session_->in_transaction()), to_.session.has_value()};
+    auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys, options);
+    std::map<PushOutcome, std::size_t> counts;
+    for (const auto& result : results) ++counts[result.outcome];
+    // A claim may have passed over an existing job while the push had locked it.
+    if (counts.contains(PushOutcome::inserted) || options.on_conflict != OnConflict::keep) wake();
+    for (const auto& [outcome, count] : counts) {
+        if (const auto observer = state_.observer.lock())
+            observer->on(
+                {.kind = Event::Kind::unique_push,
+                 .subscription = state_.queue.empty() ? state_.table.name() : state_.queue,
+                 .table = state_.table.name(),
+                 .count = count,
+                 .text = rowq::to_string(outcome)});
     }
-    // If the last row took the batch over the size limit, it gets its own statement.
-    std::optional<db::Call> large;
-    if (bytes > max_chunk_bytes && rows.size() > 1) {
-        large = std::move(rows.back());
-        rows.pop_back();
-    }
-    auto calls = inserts_.join(std::move(rows));
-    if (large) calls.push_back(std::move(*large));
-    if (first && id_step_) calls.insert(calls.begin(), query::bind(*id_step_, {}));
-    if (next == request_.count && request_.notification) calls.push_back(*request_.notification);
-    return calls;
-}
-
-void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call> calls) {
-    for (std::size_t i = 0; i < results.size(); ++i) {
-        const db::Query* const query = calls[i].query;
-        const bool is_step = id_step_ && query == &id_step_->query();
-        if (is_step) step_ = as_integer(results[i].at(0, 0)).value_or(1);
-        const bool notifies = request_.notification && query == request_.notification->query;
-        if (is_step || notifies) continue;
-        for (std::size_t row = 0; row < inserts_.rows_of(calls[i]); ++row) {
-            auto id = id_of(row, calls[i], results[i]);
-            if (!id)
-                throw Error(
-                    ErrorCode::publish,
-                    "the server returned no id for the job: check that no trigger skips the row, "
-                    "and that the id is generated (AUTO_INCREMENT on MySQL), declared with the format "
-                    "uuid, or set by the push");
-            if (request_.sink)
-                request_.sink(streamed_++, *id);
-            else
-                ids_.push_back(std::move(*id));
-        }
-    }
-}
-
-std::optional<Id> PublisherCore::Push::id_of(
-    std::size_t row, const db::Call& call, const db::Result& result) const {
-    const auto& insert = inserts_.single_row();
-    if (returns_ids())
-        return row < result.rows() ? query::decode_id(insert, result.at(row, 0)) : std::nullopt;
-    if (const auto* const given = inserts_.supplied_id(call, row))
-        return query::decode_id(insert, *given);
-    if (result.rows() == 0) return std::nullopt;
-    const std::uint64_t id =
-        read_unsigned(result.at(0, 0)) + row * static_cast<std::uint64_t>(step_);
-    if (std::in_range<std::int64_t>(id)) return static_cast<std::int64_t>(id);
-    return std::to_string(id);
-}
-
-std::vector<Id> PublisherCore::State::insert(
-    db::Database& database, const Request& request, const ColumnValues& columns,
-    const RunTransaction& run) {
-    return Push(*this, sql::dialect_for(database.kind()), request, columns).execute(database, run);
-}
-
-std::vector<Id> PublisherCore::State::write(const Request& request, const RunTransaction& run) {
-    const auto columns = check(request.options, request.count);
-    const auto database = open();
-    if (request.count == 0) return {};
-    try {
-        return insert(*database, request, columns, run);
-    } catch (const Error& error) {
-        throw as_failure(error);
-    }
+    return results;
+} catch (const Error& error) {
+    throw state_.as_failure(error);
 }
 
 Error PublisherCore::State::as_failure(const Error& error) const {
@@ -249,8 +338,8 @@ Error PublisherCore::State::as_failure(const Error& error) const {
     return with_context({code, "publishing failed: " + text, error.details()});
 }
 
-std::function<void()> PublisherCore::State::wake_callback() const {
-    return [name = table.name(), queue_name = queue, weak_notifier = notifier] {
+std::function<void()> PublisherCore::State::wake_callback(const std::string& woken) const {
+    return [name = table.name(), queue_name = woken, weak_notifier = notifier] {
         wake_process(name, queue_name);
         if (const auto open = weak_notifier.lock()) open->schedule(name, queue_name);
     };
@@ -260,8 +349,8 @@ PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
     : state_(new State{
           database_of(broker), clock_of(broker), notifier_of(broker), Table(description),
-          std::string(queue), row_mode, PublishMiddleware(middleware_of(broker)),
-          observer_of(broker)}) {
+          std::string(queue), row_mode, observer_of(broker)}) {
+    for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const Table& table = state_->table;
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
@@ -289,55 +378,52 @@ PublisherCore::~PublisherCore() {
 }
 
 std::vector<Id> PublisherCore::push(
-    std::size_t count, const EncodeJob& encode, const PushOptions& options, const IdSink& sink) {
+    const Destination& to, std::size_t count, const EncodeJob& encode, const PushOptions& options,
+    const IdSink& sink, std::span<const JobOptions> each) {
     return state_->publish(count, options, [&](const PushOptions& chosen) {
-        auto ids =
-            state_->write({count, encode, chosen, sink}, [](auto& database, const auto& work) {
-                db::retry_on_conflict(database, [&] { return database.transact(work); });
-            });
-        if (count > 0) wake();
-        return ids;
+        std::vector settings{state_->check(state_->queue, chosen, count)};
+        if (!each.empty()) settings.clear();
+        for (const auto& [own, queue] : each)
+            settings.push_back(state_->check(
+                queue.empty() ? state_->queue : queue, merged_options(own, chosen), 1));
+        return Push(*state_, to, encode, std::move(settings)).plain(count, sink);
     });
 }
 
-std::vector<Id> PublisherCore::push(
-    TxState& tx, std::size_t count, const EncodeJob& encode, const PushOptions& options) {
-    auto& transaction = static_cast<db::HandlerTransaction&>(tx); // the only TxState implementation
-    return state_->publish(count, options, [&](const PushOptions& chosen) {
-        auto ids = state_->write({count, encode, chosen}, [&](auto& database, const auto& work) {
-            transaction.run(db::library_of(database.kind()), work);
-        });
-        if (!ids.empty()) transaction.after_commit(state_->wake_callback());
+std::vector<PushResult> PublisherCore::push_unique(
+    const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
+    const UniqueOptions& options) {
+    if (state_->table.bucketed())
+        state_->reject(
+            "unique keys are not supported on a table with buckets, because no index spans them: keep "
+            "unique jobs in a table that is not distributed");
+    for (const auto& key : keys) {
+        if (key.empty() || key.size() > sql::max_unique_key_bytes || !is_text_id(key))
+            state_->reject(
+                "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
+    }
+    if (options.window.count() < 0 || options.window > max_push_delay)
+        state_->reject("the window of a unique key must be between 0 and 100 years");
+    if (options.window.count() > 0 && options.on_conflict != OnConflict::keep)
+        state_->reject(
+            "a window drops jobs, which replace and follow never do: use the conflict policy keep");
+    std::vector<PushResult> results;
+    state_->publish(keys.size(), options.push, [&](const PushOptions& chosen) {
+        results = Push(*state_, to, encode, {state_->check(state_->queue, chosen, keys.size())})
+                      .unique(keys, options);
+        std::vector<Id> ids;
+        for (const auto& result : results) ids.push_back(result.id);
         return ids;
     });
-}
-
-std::vector<Id> PublisherCore::push(
-    NativeSession session, std::size_t count, const EncodeJob& encode, const PushOptions& options) {
-    return state_->publish(count, options, [&](const PushOptions& chosen) {
-        const auto notifier = state_->notifier.lock();
-        Request request{count, encode, chosen};
-        if (notifier)
-            request.notification =
-                notifier->transactional_call(state_->table.name(), state_->queue);
-        bool committed = false;
-        auto ids = state_->write(request, [&](auto& database, const auto& work) {
-            db::check_library(session.library, db::library_of(database.kind()));
-            if (session.handle == nullptr)
-                throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
-            committed = db::write_atomically(*database.wrap_connection(session.handle), work);
-        });
-        if (committed && !ids.empty()) wake_process(state_->table.name(), state_->queue);
-        return ids;
-    });
+    return results;
 }
 
 void PublisherCore::wake() const {
-    if (state_->process.is_current()) state_->wake_callback()();
+    if (state_->process.is_current()) state_->wake_callback(state_->queue)();
 }
 
 InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
-    const auto shape = state_->check(options, 1).shape();
+    const auto shape = state_->check(state_->queue, options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{
         dialect.with_native_placeholders(sql::insert_jobs(dialect, state_->table, shape, 1).text()),

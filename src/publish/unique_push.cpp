@@ -1,414 +1,451 @@
+// A push reads the jobs of its keys, locks those that it replaces or relies on, and inserts. The
+// unique index has the last word: a key that has changed meanwhile goes into another round.
 #include "publish/unique_push.hpp"
 
 #include "base/value_conversions.hpp"
+#include "control/claim_guard.hpp"
 #include "control/registry.hpp"
 #include "preflight/topology.hpp"
-#include "query/bind.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <set>
-#include <utility>
 
 namespace rowq::detail {
 
 namespace {
 
-constexpr std::chrono::hours max_unique_window{24 * 36'525};
-// A job that is due this soon may already be running on a host whose clock is ahead.
-constexpr std::chrono::seconds twin_clock_margin{10};
+constexpr std::size_t keys_per_read = 512;
+constexpr int max_unique_rounds = 500;
+// MySQL reports a lost race like the violation of any other unique index, which no retry resolves.
+constexpr int max_duplicate_errors = 30;
 
-// Whether workers claim a job on SQLite without waiting for the write lock.
-bool claims_without_writing(const Table& table, db::Kind kind) {
-    const auto strategy = table.strategy();
-    return kind == db::Kind::sqlite && strategy != ClaimStrategy::lease &&
-           (strategy == ClaimStrategy::row_lock || !table.has(Role::attempt));
-}
+struct ExistingJob {
+    Id id;
+    std::string key;
+    bool deferred;
+    bool running;
+    bool ending;       // it has ended or is being cancelled, so it stands in for no new job
+    bool only_callers; // only the caller sees it: it is uncommitted, or left in an old snapshot
+    bool gone = false;
+};
 
-std::optional<Registration> registration_through(
-    db::Kind kind, const Table& table, const control::RunCalls& run) {
-    const auto read = [&](const std::string& statement) {
-        const db::Query query(statement);
-        return std::move(run(std::array{db::Call{&query, {}}}).front());
+class UniquePush {
+public:
+    UniquePush(
+        db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
+        Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options)
+        : database_(database),
+          table_(table),
+          transaction_(transaction),
+          inserts_(inserts),
+          keys_(keys),
+          options_(options) {}
+
+    [[nodiscard]] std::vector<PushResult> execute();
+
+private:
+    struct Entry {
+        std::size_t index;         // of the job that represents the key
+        std::optional<Id> id = {}; // set once the key is dealt with
+        PushOutcome outcome = PushOutcome::inserted;
+        bool changed = false; // since this round read it
+        std::vector<const ExistingJob*> existing = {};
     };
-    return control::look_up_registration(kind, table.name(), read).registration;
-}
+    using Jobs = std::vector<ExistingJob>;
 
-// Throws unless the description shows a twin's state as the table's workers record it.
-void check_shows_twins(const sql::TableSql& t, const std::optional<Registration>& registered) {
-    const auto wanted = control::registration_of(t.table);
-    // As in a subscription, the description may add FIFO order.
-    if (registered && *registered != wanted &&
-        *registered != Registration{wanted.claim, wanted.lock_key})
-        throw control::conflict_error(t.table.name(), *registered, wanted);
+    [[nodiscard]] std::optional<PushResult> try_single_insert();
+    db::Results work(db::Transaction& in);
+    [[nodiscard]] std::vector<std::string_view> pending_keys() const;
+    void observe_windows(db::Transaction& in);
+    [[nodiscard]] Jobs find_existing(db::Transaction& in, bool is_first) const;
+    void decode(const db::Result& rows, Jobs& jobs) const;
+    void lock_waiting(db::Transaction& in, Jobs& jobs);
+    [[nodiscard]] std::vector<ExistingJob*> fail_to_lock(
+        db::Transaction& in, const std::vector<ExistingJob*>& jobs, bool skips) const;
+    void find_claimed(db::Transaction& in, Jobs& jobs, bool by_row_lock);
+    [[nodiscard]] std::vector<Inserts::KeyedRow> apply_policy(
+        db::Transaction& in, const Jobs& jobs);
+    bool insert(db::Transaction& in, std::span<const Inserts::KeyedRow> rows, bool may_finish);
+    [[nodiscard]] bool lost_race(const Error& error) {
+        return is_mysql_ && error.cause() == ErrorCause::duplicate &&
+               ++lost_races_ < max_duplicate_errors;
+    }
 
-    const auto require = [&](Role role, bool is_known_otherwise, std::string_view state) {
-        const auto name = to_string(role);
-        if (is_known_otherwise || t.has(role) || t.catalog.find(name) == nullptr ||
-            t.table.find_named(name) != nullptr)
-            return;
-        throw Error(
-            ErrorCode::invalid_config,
-            fmt::format(
-                "the description omits the table's column {}, so a unique push would take a {} twin "
-                "for a waiting one: describe the table as its workers do",
-                name, state));
-    };
-    require(Role::failed_at, t.table.has(Status::dead), "dead");
-    require(Role::processed_at, t.has(Role::status), "done");
-    require(Role::locked_until, registered.has_value(), "running");
-}
+    db::Database& database_;
+    const UniqueTable& table_;
+    const PushTransaction& transaction_;
+    Inserts& inserts_;
+    std::span<const std::string> keys_;
+    const UniqueOptions& options_;
+    const sql::TableSql t_{inserts_.t.dialect, table_.table};
+    const std::string& queue_ = inserts_.settings.front().queue;
+    const bool keeps_ = options_.on_conflict == OnConflict::keep;
+    const bool has_window_ = options_.window.count() > 0;
+    const bool is_mysql_ = !t_.dialect.returns_rows();
+    const bool is_sqlite_ = database_.kind() == db::Kind::sqlite;
+    // On SQLite, the transaction that has the write lock sees the latest state.
+    const bool asks_broker_ = transaction_.is_callers && !is_sqlite_;
+    std::map<std::string_view, Entry> entries_;
+    std::set<std::pair<Id, bool>> missed_; // the jobs, and their slots, that could not be locked
+    std::optional<control::ClaimGuard> guard_; // holds SQLite's file locks until the commit
+    int lost_races_ = 0;
+};
 
-// Replacing or following a twin relies on seeing whether a worker holds it.
-void check_cluster_allows_push(db::Cluster cluster, const Table& table, OnConflict policy) {
-    if (cluster.kind == db::ClusterKind::none) return;
+std::vector<PushResult> UniquePush::execute() {
     preflight::Features features;
-    if (policy != OnConflict::keep) features.push_back(preflight::feature_of(table.strategy()));
-    if (policy == OnConflict::follow) features.push_back(preflight::feature::unique_follow);
-    preflight::throw_errors(preflight::check_topology({.cluster = cluster}, features));
-}
+    if (!keeps_) features.push_back(preflight::feature_of(t_.table.strategy()));
+    if (options_.on_conflict == OnConflict::follow)
+        features.push_back(preflight::feature::unique_follow);
+    preflight::throw_errors(preflight::check_topology({.cluster = database_.cluster()}, features));
 
-} // namespace
-
-void UniquePush::check(const Table& table, db::Kind kind, const Request& request) {
-    const auto require = [](bool condition, std::string_view text) {
-        if (!condition) throw Error(ErrorCode::invalid_config, text);
-    };
-    for (const auto& key : request.keys)
-        require(
-            !key.empty() && key.size() <= sql::max_unique_key_bytes && is_text_id(key),
-            "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
-    require(
-        request.queue.size() <= sql::max_shared_queue_bytes,
-        "unique keys need a queue name of at most 255 bytes");
-    require(
-        request.window.count() >= 0 && request.window <= max_unique_window,
-        "the window of a unique key must be between 0 and 100 years");
-    if (request.on_conflict == OnConflict::keep) return;
-    require(
-        request.window.count() == 0,
-        "a window drops jobs, which replace and follow never do: use the conflict policy keep");
-    require(
-        table.has(Role::retry_after) || table.fifo(),
-        "replace and follow need a retry_after column or FIFO order, to make a job wait for its "
-        "running twin: add the column, or use the conflict policy keep");
-    require(
-        request.owner != Owner::open_transaction || !claims_without_writing(table, kind),
-        "on SQLite, a worker with this claim strategy could start the twin before your "
-        "transaction commits: push after the commit, use leases, or use the conflict policy keep");
-}
-
-std::shared_ptr<const control::UniqueKeys> UniquePush::open(
-    db::Kind kind, const Table& table, const control::RunCalls& run) {
-    const auto registered = registration_through(kind, table, run);
-    auto opened =
-        control::UniqueKeys::open(kind, control::with_registered_key(table, registered), run);
-    if (opened.access == control::TableAccess::denied)
-        throw Error(
-            ErrorCode::schema,
-            "unique keys need all privileges on the rows of the control table rowq_unique_keys",
-            {.cause = ErrorCause::permission_denied});
-    if (!opened.keys)
-        throw Error(
-            ErrorCode::schema,
-            fmt::format(
-                "unique keys need rowq's control tables, which are missing, outdated or hidden from "
-                "this user: run \"{}\", or call rowq::migrate()",
-                control::command_for("migrate", table.name())));
-    const auto& t = opened.keys->table();
-    if (t.catalog.columns.empty()) throw Error(ErrorCode::schema, "the table does not exist");
-    check_shows_twins(t, registered);
-    if (kind != db::Kind::sqlite || t.has(Role::created_at) || !table.find(Role::id)->generated ||
-        t.find(Role::id) == nullptr || t.find(Role::id)->default_value != "identity")
-        return std::move(opened.keys);
-    const auto reuses_ids = sql::sqlite_reuses_ids(t);
-    if (run(std::array{query::bind(reuses_ids, {})}).front().rows() == 0)
-        return std::move(opened.keys);
-    throw Error(
-        ErrorCode::invalid_config,
-        "SQLite reuses this table's ids, so a new job could be taken for a finished twin: declare "
-        "the id as INTEGER PRIMARY KEY AUTOINCREMENT, or describe a created_at column");
-}
-
-UniquePush::UniquePush(
-    db::Database& database, const control::UniqueKeys& keys, const Clock& clock,
-    const Request& request)
-    : database_(database), keys_(keys), clock_(clock), request_(request) {}
-
-const control::TwinRef* UniquePush::Entry::twin() const noexcept {
-    if (state.record.next && state.next.unfinished()) return &*state.record.next;
-    return state.record.job && state.job.unfinished() ? &*state.record.job : nullptr;
-}
-
-std::vector<PushResult> UniquePush::run(db::Transaction& transaction, const Insert& insert) {
-    check_cluster_allows_push(database_.cluster(), table_, request_.on_conflict);
-    guard_.reset();
-    auto all = distinct_keys();
-    Entries entries;
-    for (auto& entry : all) entries.push_back(&entry);
-    const auto in_transaction = control::calls_in(transaction);
-    const bool keeps = request_.on_conflict == OnConflict::keep;
-
-    if (keeps && reads_through_broker()) remove_committed_duplicates(entries);
-    lock_keys(in_transaction, entries);
-    inspect_twins(in_transaction, entries);
-    if (keeps)
-        remove_duplicates(entries);
-    else
-        lock_waiting_twins(transaction, entries);
-    std::ranges::sort(entries, {}, &Entry::index);
-    write(transaction, entries, insert);
-
+    if (const auto result = try_single_insert()) return {*result};
+    for (bool done = false; !done;) {
+        try {
+            transaction_.run([&](db::Transaction& in) { return work(in); });
+            done = true;
+        } catch (const Error& error) {
+            if (transaction_.is_callers || !lost_race(error)) throw;
+        }
+    }
     std::vector<PushResult> results;
-    const auto key_of = [](const Entry& entry) -> const auto& { return entry.state.record.key; };
-    for (const auto& key : request_.keys) {
-        const Entry& entry = *std::ranges::lower_bound(all, key, {}, key_of);
+    for (const auto& key : keys_) {
+        const Entry& entry = entries_.at(key);
         const bool represents = entry.index == results.size();
-        results.push_back(
-            {entry.result.id, represents ? entry.result.outcome : PushOutcome::duplicate});
+        results.push_back({entry.id.value(), represents ? entry.outcome : PushOutcome::duplicate});
     }
     return results;
 }
 
-// Sorted by key, so that concurrent pushes lock their keys in the same order.
-std::vector<UniquePush::Entry> UniquePush::distinct_keys() const {
-    std::map<std::string_view, std::size_t> indexes;
-    for (std::size_t i = 0; i < request_.keys.size(); ++i) {
-        auto& index = indexes.try_emplace(request_.keys[i], i).first->second;
-        if (request_.on_conflict == OnConflict::replace) index = i;
+// The common case in one round trip; on MySQL, a duplicate takes a second. In the caller's
+// REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_slot().
+std::optional<PushResult> UniquePush::try_single_insert() {
+    if (keys_.size() > 1 || !keeps_ || has_window_ || (is_mysql_ && asks_broker_)) return {};
+    const std::array<std::string_view, 1> key{keys_.front()};
+    const auto select = sql::select_existing_jobs(t_, table_.control, key);
+    const auto find = query::bind(select, {.queue = queue_});
+    std::size_t next = 0;
+    auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, key[0]}});
+    if (!is_mysql_) chunk.calls.push_back(find);
+    db::Results results;
+    Jobs jobs;
+    try {
+        transaction_.run([&](db::Transaction& in) { return results = in.finish(chunk.calls); });
+        if (is_mysql_ || results.front().rows() > 0)
+            return PushResult{inserts_.ids(chunk.rows.front(), results.front()).front()};
+        decode(results[1], jobs);
+    } catch (const Error& error) {
+        // Above READ COMMITTED, PostgreSQL refuses a conflict with a job that is newer than the
+        // snapshot. The session's savepoint has undone that failure.
+        const bool is_newer =
+            transaction_.survives_errors && asks_broker_ && error.cause() == ErrorCause::conflict;
+        if (!is_newer && !lost_race(error)) throw;
+        decode(database_.read({&find, 1}).front(), jobs);
     }
-    std::vector<Entry> entries;
-    entries.reserve(indexes.size());
-    for (const auto& [key, index] : indexes)
-        entries.push_back({index, {{request_.queue, std::string(key)}}});
-    return entries;
+    std::erase_if(jobs, [](const ExistingJob& job) { return job.ending; });
+    if (jobs.empty()) return {};
+    return PushResult{
+        std::ranges::max(jobs, {}, &ExistingJob::deferred).id, PushOutcome::duplicate};
 }
 
-// On SQLite, the transaction that has the write lock sees the latest state.
-bool UniquePush::reads_through_broker() const noexcept {
-    return request_.owner != Owner::rowq && database_.kind() != db::Kind::sqlite;
-}
-
-std::vector<control::KeyState*> UniquePush::states_of(const Entries& entries) {
-    std::vector<control::KeyState*> states;
-    for (auto* entry : entries) states.push_back(&entry->state);
-    return states;
-}
-
-// Applies OnConflict::keep, and leaves the entries that need a job.
-void UniquePush::remove_duplicates(Entries& entries) const {
-    const auto now = clock_.now();
-    std::erase_if(entries, [&](Entry* entry) {
-        const auto& record = entry->state.record;
-        const auto* twin = entry->twin();
-        if (twin == nullptr && record.job && record.window_end > now) twin = &*record.job;
-        if (twin != nullptr) entry->result = {twin->id, PushOutcome::duplicate};
-        return twin != nullptr;
-    });
-}
-
-// Finds duplicates without any statement or lock in the application's transaction.
-void UniquePush::remove_committed_duplicates(Entries& entries) const {
-    const auto read = control::calls_on(database_);
-    const auto states = states_of(entries);
-    keys_.load(read, keys_.statements().find, states);
-    keys_.inspect(read, states, clock_.now());
-    remove_duplicates(entries);
-}
-
-// Above READ COMMITTED, PostgreSQL refuses to lock a key that changed after the snapshot. That
-// mostly means that a concurrent push has won, so the key is a duplicate and needs no lock.
-void UniquePush::lock_keys(const control::RunCalls& run, Entries& entries) const {
-    const auto& statements = keys_.statements();
-    const bool recovers = request_.on_conflict == OnConflict::keep && reads_through_broker() &&
-                          database_.kind() == db::Kind::postgres;
-    while (!entries.empty()) {
-        // Sent alone: a handler's connection switches to rowq's settings with its first call, and
-        // cannot recover if that one fails.
-        if (recovers) run(std::array{db::Call{&statements.savepoint, {}}});
-        std::vector<db::Call> calls;
-        for (const auto* entry : entries)
-            calls.push_back(control::UniqueKeys::call_for(statements.reserve, entry->state.record));
-        if (recovers) calls.push_back({&statements.release, {}});
-        try {
-            control::run_all(run, calls);
-            break;
-        } catch (const Error& error) {
-            if (!recovers || error.cause() != ErrorCause::conflict) throw;
-            run(std::array{db::Call{&statements.roll_back, {}}});
-            run(std::array{db::Call{&statements.release, {}}});
-            const auto before = entries.size();
-            remove_committed_duplicates(entries);
-            if (entries.size() == before) throw;
-        }
+db::Results UniquePush::work(db::Transaction& in) {
+    entries_.clear();
+    missed_.clear();
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+        auto& entry = entries_.try_emplace(keys_[i], Entry{i}).first->second;
+        if (options_.on_conflict == OnConflict::replace) entry.index = i;
     }
-    keys_.load(run, statements.find_reserved, states_of(entries));
-}
-
-// Only the transaction itself sees the jobs that it has pushed.
-void UniquePush::inspect_twins(const control::RunCalls& run, const Entries& entries) const {
-    if (!reads_through_broker()) return keys_.inspect(run, states_of(entries), clock_.now());
-    const auto read = control::calls_on(database_);
-    Entries used = entries;
-    std::erase_if(used, [](const Entry* entry) { return !entry->state.record.job; });
-    std::vector<control::KeyState> copies;
-    std::vector<control::KeyState*> pointers;
-    copies.reserve(used.size());
-    for (const auto* entry : used) pointers.push_back(&copies.emplace_back(entry->state));
-    keys_.load(read, keys_.statements().find, pointers);
-
-    std::vector<control::UniqueKeys::Lookup> committed, own;
-    for (std::size_t i = 0; i < used.size(); ++i) {
-        auto& state = used[i]->state;
-        const auto& before = used[i]->committed = std::move(copies[i].record);
-        const auto add = [&](const std::optional<control::TwinRef>& job, control::Twin& twin) {
-            if (!job) return;
-            auto& lookups = job == before.job || job == before.next ? committed : own;
-            lookups.push_back({request_.queue, *job, twin});
-        };
-        add(state.record.job, state.job);
-        add(state.record.next, state.next);
-    }
-    keys_.inspect(read, committed, clock_.now());
-    keys_.inspect(run, own, clock_.now());
-}
-
-// Sets Entry::is_twin_free. A twin that anyone else has locked counts as running, which at worst
-// costs one more job.
-void UniquePush::lock_waiting_twins(db::Transaction& transaction, const Entries& entries) {
-    Entries waiting, held_already;
-    for (auto* entry : entries) {
-        const auto& [record, job, next] = entry->state;
-        if ((next.unfinished() ? next : job).phase != control::Twin::Phase::waiting) continue;
-        const bool is_own = reads_through_broker() && record.revision != entry->committed.revision;
-        (is_own ? held_already : waiting).push_back(entry);
-    }
-    // Asks another session first. This one may hold the claim, as when a handler pushes its own
-    // key, and must not keep the row of a running job locked.
-    if (reads_through_broker() && table_.strategy() == ClaimStrategy::row_lock)
-        keep_lockable(control::calls_on(database_), waiting);
-    if (reads_through_broker()) keep_unclaimed(nullptr, waiting);
-    keep_lockable(control::calls_in(transaction), waiting);
-    keep_unclaimed(reads_through_broker() ? nullptr : &transaction, waiting);
-    for (const auto* list : {&waiting, &held_already}) {
-        for (auto* entry : *list) entry->is_twin_free = true;
-    }
-    // A held follower is not running. A job behind it would make the key forget the running twin.
-    const auto soon = clock_.now() + twin_clock_margin;
-    for (const auto* entry : entries) {
-        const auto& state = entry->state;
-        if (!entry->is_twin_free && state.job.unfinished() && state.holds_follower() &&
-            state.record.held_until > soon)
+    if (is_sqlite_) in.run(std::array{query::bind(table_.jobs.take_write_lock, {})});
+    if (has_window_) observe_windows(in);
+    for (int round = 0; !pending_keys().empty(); ++round) {
+        if (round == max_unique_rounds)
             throw Error(
                 ErrorCode::database,
-                "another session has locked the job that waits for this key's running twin: repeat "
+                "the jobs of a unique key keep changing, or a trigger or policy hides them: repeat "
                 "the transaction",
                 {.retryable = true, .cause = ErrorCause::conflict});
+        auto jobs = find_existing(in, round == 0);
+        lock_waiting(in, jobs);
+        const auto rows = apply_policy(in, jobs);
+        // On MySQL, an insert that succeeds has inserted all its rows.
+        if (insert(in, rows, is_mysql_ && !has_window_ && rows.size() == pending_keys().size()))
+            return {};
     }
-}
-
-// Locks the twins' rows, and leaves the entries whose twin is still waiting.
-void UniquePush::keep_lockable(const control::RunCalls& run, Entries& entries) const {
-    std::vector<control::Twin> twins(entries.size());
-    std::vector<control::UniqueKeys::Lookup> lookups;
-    for (std::size_t i = 0; i < entries.size(); ++i)
-        lookups.push_back({request_.queue, *entries[i]->twin(), twins[i]});
-    keys_.inspect(run, lookups, clock_.now(), control::UniqueKeys::Locking::skip_locked);
-    Entries locked;
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        if (twins[i].phase == control::Twin::Phase::waiting) locked.push_back(entries[i]);
+    std::vector<db::Call> windows;
+    const std::int64_t end = (inserts_.clock.now() + options_.window).time_since_epoch().count();
+    for (const auto& [key, entry] : entries_) {
+        if (has_window_ && entry.outcome != PushOutcome::duplicate)
+            windows.push_back(db::make_call(
+                table_.windows.open,
+                {queue_, std::string(key), rowq::to_string(entry.id.value()), end}));
     }
-    entries = std::move(locked);
+    return in.finish(windows);
 }
 
-// Leaves the entries whose twin has no advisory lock or file lock. Without a transaction, uses one
-// of the broker's.
-void UniquePush::keep_unclaimed(db::Transaction* transaction, Entries& entries) {
-    const bool without_writing = claims_without_writing(table_, database_.kind());
-    if (entries.empty() || (table_.strategy() != ClaimStrategy::advisory && !without_writing))
-        return;
-    std::vector<Id> ids;
-    for (const auto* entry : entries) ids.push_back(entry->twin()->id);
-    const auto guard = std::make_shared<control::ClaimGuard>(database_, keys_.table());
-    std::set<Id> unclaimed;
-    const auto probe = [&](db::Transaction& in) {
-        const auto found = guard->unclaimed(in, ids, clock_.now() + twin_clock_margin);
-        unclaimed = {found.begin(), found.end()};
-    };
-    if (transaction != nullptr)
-        probe(*transaction);
-    else
-        database_.transact([&](db::Transaction& own) {
-            probe(own);
-            return own.finish({});
-        });
-    std::erase_if(entries, [&](const Entry* one) { return !unclaimed.contains(one->twin()->id); });
-    // A twin that is only relied on may start at once, unless it must see the application's writes.
-    if (without_writing &&
-        (request_.on_conflict == OnConflict::replace || request_.owner == Owner::handler))
-        guard_ = guard;
+std::vector<std::string_view> UniquePush::pending_keys() const {
+    std::vector<std::string_view> keys;
+    for (const auto& [key, entry] : entries_) {
+        if (!entry.id) keys.push_back(key);
+    }
+    return keys;
 }
 
-void UniquePush::write(
-    db::Transaction& transaction, const Entries& entries, const Insert& insert) const {
+void UniquePush::observe_windows(db::Transaction& in) {
     std::vector<db::Call> calls;
-    Entries added;
-    std::vector<std::size_t> indexes;
-    for (auto* entry : entries) {
-        ++entry->state.record.revision;
-        if (request_.on_conflict == OnConflict::follow && entry->is_twin_free) {
-            entry->result = {entry->twin()->id, PushOutcome::duplicate};
-            if (reads_through_broker()) calls.push_back(keys_.save(entry->state.record));
-        } else {
-            added.push_back(entry);
-            indexes.push_back(entry->index);
+    for (const auto* query : {&table_.windows.reserve, &table_.windows.find}) {
+        for (const auto& [key, entry] : entries_)
+            calls.push_back(db::make_call(*query, {queue_, std::string(key)}));
+    }
+    const auto results = in.run(calls);
+    std::size_t position = entries_.size();
+    for (auto& [key, entry] : entries_) {
+        const auto& window = results[position++];
+        if (as_integer(window.at(0, 1)) <= inserts_.clock.now().time_since_epoch().count())
+            continue;
+        const auto text = as_text(window.at(0, 0)).value_or("");
+        const auto number = parse_number<std::int64_t>(text);
+        entry.id = number && std::to_string(*number) == text ? Id(*number) : Id(text);
+        entry.outcome = PushOutcome::duplicate;
+    }
+}
+
+// The broker's connection sees the latest commits at any isolation level of the caller, and leaves
+// no lock in the caller's transaction.
+UniquePush::Jobs UniquePush::find_existing(db::Transaction& in, bool is_first) const {
+    const auto keys = pending_keys();
+    Jobs jobs, callers;
+    for (std::size_t i = 0; i < keys.size(); i += keys_per_read) {
+        const auto some = std::span(keys).subspan(i, std::min(keys_per_read, keys.size() - i));
+        const auto read = [&](bool by_broker, bool only_deferred, Jobs& found) {
+            const auto select = sql::select_existing_jobs(t_, table_.control, some, only_deferred);
+            const std::array find{query::bind(select, {.queue = queue_})};
+            decode(
+                (by_broker ? database_.read(find, {.grows_pool = true}) : in.run(find)).front(),
+                found);
+        };
+        // At SERIALIZABLE, MySQL locks what it reads, so the first round spares running jobs.
+        if (asks_broker_ && !(is_first && keeps_)) read(false, is_first && is_mysql_, callers);
+        read(asks_broker_, false, jobs);
+    }
+    std::set<Id> committed;
+    for (const auto& job : jobs) committed.insert(job.id);
+    for (auto& job : callers) {
+        job.only_callers = true;
+        if (!committed.contains(job.id)) jobs.push_back(std::move(job));
+    }
+    std::ranges::sort(jobs, {}, [](const auto& job) { return std::tie(job.key, job.deferred); });
+    return jobs;
+}
+
+void UniquePush::decode(const db::Result& rows, Jobs& jobs) const {
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto is = [&](std::size_t column) { return as_bool(rows.at(i, column)) == true; };
+        auto id = query::decode_id(inserts_.id_format, rows.at(i, 0));
+        auto key = as_text(rows.at(i, 1)).value_or("");
+        if (!id || (key != keys_.front() && !entries_.contains(key)))
+            throw Error(
+                ErrorCode::schema,
+                "the existing job has an invalid id, or spells its unique key differently: give the "
+                "key column a type that compares exactly, such as varbinary on MySQL");
+        jobs.push_back({std::move(*id), std::move(key), is(2), is(3), is(4), false});
+    }
+}
+
+// Afterwards, a job that is neither running nor gone cannot start before the commit.
+void UniquePush::lock_waiting(db::Transaction& in, Jobs& jobs) {
+    const bool by_row_lock = t_.uses(ClaimStrategy::row_lock) && !is_sqlite_;
+    if (asks_broker_) find_claimed(in, jobs, by_row_lock);
+    std::vector<ExistingJob*> wanted;
+    for (auto& job : jobs) {
+        if (job.only_callers || (!keeps_ && !job.running && !job.ending)) wanted.push_back(&job);
+    }
+    for (auto* job : fail_to_lock(in, wanted, by_row_lock)) {
+        if (missed_.emplace(job->id, job->deferred).second)
+            entries_.at(job->key).changed = true;
+        else if (job->deferred || job->only_callers)
+            job->gone = true;
+        else
+            job->running = true;
+    }
+    if (!by_row_lock) find_claimed(in, jobs, false);
+}
+
+// Returns the jobs that it could not lock. With `skips`, it waits for no job that may be running.
+std::vector<ExistingJob*> UniquePush::fail_to_lock(
+    db::Transaction& in, const std::vector<ExistingJob*>& jobs, bool skips) const {
+    if (jobs.empty()) return {};
+    const auto holder = sql::lock_waiting_job(t_, 0, skips),
+               deferred = sql::lock_waiting_job(t_, 1, false);
+    std::vector<db::Call> calls;
+    for (const auto* job : jobs)
+        calls.push_back(
+            query::bind(job->deferred ? deferred : holder, {.id = job->id, .key = job->key}));
+    const auto results = in.run(calls);
+    std::vector<ExistingJob*> failed;
+    for (std::size_t i = 0; i < jobs.size(); ++i) {
+        if (results[i].rows() == 0) failed.push_back(jobs[i]);
+    }
+    return failed;
+}
+
+// Marks the jobs that run under a lock. The caller's session cannot tell, because it may hold that
+// lock itself, as when a handler pushes its own key.
+void UniquePush::find_claimed(db::Transaction& in, Jobs& jobs, bool by_row_lock) {
+    if (keeps_ || t_.uses(ClaimStrategy::lease)) return;
+    // Such a worker claims without writing, and no file lock of this push lasts until the commit.
+    const bool may_start = is_sqlite_ && transaction_.stays_open &&
+                           (t_.uses(ClaimStrategy::row_lock) || !t_.has(Role::attempt));
+    std::vector<ExistingJob*> holders;
+    std::vector<Id> ids;
+    for (auto& job : jobs) {
+        if (job.deferred || job.running || job.only_callers) continue;
+        job.running = may_start;
+        holders.push_back(&job);
+        ids.push_back(job.id);
+    }
+    if (holders.empty() || may_start) return;
+    if (!guard_) guard_.emplace(database_, t_);
+    const auto probe = [&](db::Transaction& by) {
+        // With shared lock keys the guard tests only due jobs, and a worker's clock may be ahead.
+        const auto found =
+            guard_->unclaimed(by, ids, inserts_.clock.now() + std::chrono::hours(24));
+        const std::set<Id> unclaimed(found.begin(), found.end());
+        for (auto* job : holders) job->running = !unclaimed.contains(job->id);
+        if (by_row_lock) {
+            for (auto* job : fail_to_lock(by, holders, true)) job->running = true;
+        }
+        return asks_broker_ ? by.finish({}) : db::Results();
+    };
+    static_cast<void>(asks_broker_ ? database_.transact(probe) : probe(in));
+}
+
+// Returns the rows to insert. A replaced job is deleted instead of overwritten, so that no worker's
+// ack can ever remove the new payload.
+std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, const Jobs& jobs) {
+    for (const auto& job : jobs) {
+        if (!job.gone) entries_.at(job.key).existing.push_back(&job);
+    }
+    std::vector<db::Call> changes;
+    std::vector<Inserts::KeyedRow> rows;
+    for (auto& [key, entry] : entries_) {
+        const auto existing = std::exchange(entry.existing, {});
+        if (std::exchange(entry.changed, false) || entry.id) continue;
+        bool waits = false;
+        for (const auto* job : existing) {
+            if (job->ending && job->deferred) {
+                changes.push_back(query::bind(table_.jobs.set_aside, {.id = job->id}));
+            } else if (job->ending || (job->running && !keeps_)) {
+                waits = true;
+            } else if (options_.on_conflict == OnConflict::replace) {
+                changes.push_back(query::bind(table_.jobs.remove, {.id = job->id}));
+                entry.outcome = PushOutcome::replaced;
+            } else {
+                entry.id = job->id;
+                entry.outcome = PushOutcome::duplicate;
+            }
+        }
+        if (entry.id) continue;
+        if (entry.outcome != PushOutcome::replaced)
+            entry.outcome = waits ? PushOutcome::deferred : PushOutcome::inserted;
+        rows.push_back({entry.index, key, waits ? 1 : 0});
+    }
+    if (!changes.empty()) in.run(changes);
+    std::ranges::sort(rows, {}, &Inserts::KeyedRow::index);
+    return rows;
+}
+
+// Leaves the keys whose slot is taken pending. Returns true if it has finished the transaction.
+bool UniquePush::insert(
+    db::Transaction& in, std::span<const Inserts::KeyedRow> rows, bool may_finish) try {
+    // On MySQL a conflict fails its statement. The caller's transaction goes on after that, so it
+    // must be known which inserts have succeeded.
+    const bool one_by_one = is_mysql_ && transaction_.is_callers;
+    auto row = rows.begin();
+    for (std::size_t next = 0; next < rows.size();) {
+        const auto chunk = inserts_.chunk(next, rows.size(), rows);
+        for (std::size_t sent = 0; sent < chunk.calls.size();) {
+            const auto calls =
+                std::span(chunk.calls).subspan(sent, one_by_one ? 1 : chunk.calls.size());
+            const bool is_last = next == rows.size() && sent + calls.size() == chunk.calls.size();
+            for (const auto& result : may_finish&& is_last ? in.finish(calls) : in.run(calls)) {
+                if (is_mysql_) {
+                    for (auto& id : inserts_.ids(chunk.rows[sent], result))
+                        entries_.at(row++->key).id = std::move(id);
+                }
+                for (std::size_t i = 0; !is_mysql_ && i < result.rows(); ++i)
+                    entries_.at(as_text(result.at(i, 1)).value_or("")).id =
+                        query::decode_id(inserts_.id_format, result.at(i, 0));
+                ++sent;
+            }
         }
     }
-    const auto ids = indexes.empty() ? std::vector<Id>() : insert(transaction, indexes);
-    std::vector<control::Twin> rows(added.size());
-    std::vector<control::UniqueKeys::Lookup> lookups;
-    for (std::size_t i = 0; i < added.size(); ++i) {
-        added[i]->result.id = ids.at(i);
-        lookups.push_back({request_.queue, {ids[i]}, rows[i]});
-    }
-    const auto run = control::calls_in(transaction);
-    keys_.inspect(run, lookups, clock_.now());
-    for (std::size_t i = 0; i < added.size(); ++i) record_job(*added[i], rows[i], calls);
-    control::run_all(run, calls);
+    return may_finish && !rows.empty();
+} catch (const Error& error) {
+    if (!transaction_.is_callers || !lost_race(error)) throw;
+    return false;
 }
 
-// Makes the inserted job the key's last one. A replaced twin is deleted instead of overwritten, so
-// that no worker's ack can ever remove the new payload.
-void UniquePush::record_job(
-    Entry& entry, const control::Twin& inserted, std::vector<db::Call>& calls) const {
-    auto& state = entry.state;
-    const auto* ahead = entry.twin();
-    entry.result.outcome = ahead != nullptr ? PushOutcome::queued_behind : PushOutcome::inserted;
-    if (entry.is_twin_free) {
-        calls.push_back(keys_.remove_job(ahead->id));
-        (state.next.unfinished() ? state.next : state.job).phase = control::Twin::Phase::gone;
-        ahead = entry.twin();
-        entry.result.outcome = PushOutcome::replaced;
+} // namespace
+
+UniqueTable UniqueTable::open(db::Kind kind, const Table& table, const Read& read) {
+    sql::ControlSql control(kind, table.name());
+    const auto& dialect = control.dialect();
+    const auto columns = read(dialect.catalog_columns(table).text());
+    if (columns.rows() == 0) throw Error(ErrorCode::schema, "the table does not exist");
+    const auto indexes = read(dialect.catalog_indexes(table).text());
+    auto catalog =
+        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+    if (!dialect.returns_rows()) { // elsewhere, ON CONFLICT rejects an index that is not unique
+        const auto unique = read(dialect.catalog_unique_keys(table).text()).values;
+        std::erase_if(catalog.indexes, [&](const sql::CatalogIndex& index) {
+            return std::ranges::none_of(
+                unique, [&](const Value& name) { return as_text(name) == index.name; });
+        });
     }
-    const auto now = clock_.now();
-    const control::TwinRef job{entry.result.id, inserted.fingerprint};
-    control::KeyRecord record = state.record;
-    record.job = ahead != nullptr ? *ahead : job;
-    record.next = ahead != nullptr ? std::optional(job) : std::nullopt;
-    record.next_due = inserted.due_at.value_or(now);
-    record.held_until = {};
-    // In strict order, and without due times, a FIFO group keeps the follower behind its twin.
-    if (ahead != nullptr && !table_.strict_order() && table_.has(Role::retry_after)) {
-        record.held_until = control::hold_time(record.next_due, now);
-        calls.push_back(keys_.reschedule_job(job.id, record.held_until));
+    const sql::TableSql t{dialect, table, catalog};
+    if (auto steps = sql::unique_key_ddl(t); !steps.empty() || !t.has(Role::unique_key)) {
+        if (!t.has(Role::unique_key))
+            steps.emplace_back("add unique_key to the table's description");
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "unique jobs need two columns and a unique index, which a partitioned table can have "
+                "only if it is partitioned by queue: repeat \"rowq init\" with --unique-keys, or for "
+                "a table of your own: {}",
+                fmt::join(steps, "; ")));
     }
-    if (request_.window.count() > 0) record.window_end = now + request_.window;
-    record.check_at =
-        std::max(std::max(now, record.next_due) + control::min_key_lifetime, record.window_end);
-    calls.push_back(keys_.save(record));
+    const auto found = read(control.locate(sql::requests_table));
+    if (as_bool(found.at(0, 1)) != true)
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "a unique push reads the control table rowq_requests, which is missing or hidden from "
+                "this user: grant access, or run \"{}\"",
+                control::command_for("migrate", table.name())));
+    control.set_schema(as_text(found.at(0, 0)).value_or(""));
+
+    // The description tells whether a job is running. As in a subscription, it may add FIFO order.
+    const auto registered = control::look_up_registration(kind, table.name(), read).registration;
+    auto described = control::with_registered_key(table, registered);
+    const auto wanted = control::registration_of(described);
+    if (registered && *registered != wanted &&
+        *registered != Registration{wanted.claim, wanted.lock_key})
+        throw control::conflict_error(table.name(), *registered, wanted);
+    if (!registered && !t.has(Role::locked_until) && catalog.find("locked_until") != nullptr &&
+        table.find_named("locked_until") == nullptr)
+        throw Error(
+            ErrorCode::invalid_config,
+            "the description omits the table's column locked_until, so a unique push would take a "
+            "running job for a waiting one: describe the table as its workers do");
+    return {std::move(described), control, sql::UniqueJobSql(t), sql::UniqueWindowSql(control)};
+}
+
+std::vector<PushResult> push_with_keys(
+    db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
+    Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options) {
+    return UniquePush(database, table, transaction, inserts, keys, options).execute();
 }
 
 } // namespace rowq::detail

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "sql/cancel.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <algorithm>
 
@@ -53,8 +54,9 @@ Sql matches_in_state(const JobView& view, JobFilter filter, JobState state) {
 }
 
 // The value that a redrive gives the column with this role. Empty if it keeps its value.
-Sql redriven_value(const TableSql& t, Role role) {
+Sql redriven_value(const TableSql& t, Role role, bool moves) {
     switch (role) {
+    case Role::unique_slot: return redriven_slot(t, moves);
     case Role::attempt: return std::to_string(t.table.first_attempt());
     case Role::retry_after: return t.time(role, Parameter::now);
     case Role::status: return constant(t.table.value(Status::pending));
@@ -70,7 +72,7 @@ Sql redrive_update(const TableSql& t, bool moves) {
     std::vector<Sql> assignments;
     if (moves) assignments.push_back(t.equals(Role::queue, Parameter::destination));
     for (const auto& column : t.table.columns()) {
-        const Sql value = redriven_value(t, column.role);
+        const Sql value = redriven_value(t, column.role, moves);
         if (!value.empty()) assignments.push_back(t.equals(column.role, value));
     }
     return "UPDATE " + t.name + " SET " + separated(assignments, ", ");
@@ -83,7 +85,8 @@ Sql redrive_copy(const TableSql& from, const TableSql& to) {
         if (column.computed) continue;
         const auto* described = to.table.find_named(column.name);
         names.push_back(to.dialect.quote(column.name));
-        const Sql value = redriven_value(to, described == nullptr ? Role::data : described->role);
+        const Sql value =
+            redriven_value(to, described == nullptr ? Role::data : described->role, true);
         values.push_back(value.empty() ? names.back() : value);
     }
     return "INSERT INTO " + to.name + " (" + joined(names, ", ") + ")" +

@@ -5,6 +5,7 @@
 #include "sql/job_states.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <algorithm>
 
@@ -76,7 +77,9 @@ Statement probe_claim(const TableSql& t) {
     std::string value = "NULL";
     if (t.uses(ClaimStrategy::advisory)) value = t.dialect.advisory_key_is_free(t);
     if (value.empty()) value = t.lock_key();
-    const Sql due = shares_lock_keys(t.table) ? in_state(t, RowState::due) : is_pending(t);
+    const Sql due = conjunction(
+        {shares_lock_keys(t.table) ? in_state(t, RowState::due) : is_pending(t),
+         is_not_deferred(t)});
     return t.statement(
         "SELECT " + value + " FROM " + t.name +
         where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));

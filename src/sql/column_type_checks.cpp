@@ -17,7 +17,7 @@ namespace {
 
 bool must_be_nullable(Role role) {
     return role == Role::locked_until || role == Role::locked_by || role == Role::processed_at ||
-           role == Role::failed_at;
+           role == Role::failed_at || role == Role::unique_key || role == Role::unique_slot;
 }
 
 // Checks the id column against its declared IdFormat. Returns whether that decides on its type.
@@ -213,6 +213,8 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::queue:
     case Role::partition_key:
     case Role::bucket:
+    case Role::unique_key:
+    case Role::unique_slot:
     case Role::header_column:
     case Role::data: return {};
     }

@@ -189,6 +189,15 @@ std::string ControlSql::insert_own_lock_key_if_new() const {
         select_if_exists(relation_), on_duplicate("table_name", ""));
 }
 
+std::string ControlSql::register_unique_keys() const {
+    return fmt::format(
+        fmt::runtime(
+            "UPDATE {0} SET claim = " +
+            pick("claim || '{1}'", "CONCAT(claim, '{1}')", "claim || '{1}'") +
+            " WHERE table_name = {2} AND claim NOT LIKE '%{1}'"),
+        qualified(registrations_table), unique_keys_mark, job_table_key());
+}
+
 std::string ControlSql::delete_registration() const {
     return "DELETE FROM " + qualified(registrations_table) +
            " WHERE table_name = " + job_table_key();

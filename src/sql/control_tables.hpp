@@ -20,6 +20,9 @@ inline constexpr std::string_view limits_table = "rowq_limits";
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
 
+// Makes rowq 0.9, which would run deferred jobs, refuse a registration as unsupported.
+inline constexpr std::string_view unique_keys_mark = "+unique-keys";
+
 // One version of the control tables. The last statement records the version.
 struct Migration {
     int version = 0;
@@ -55,6 +58,8 @@ public:
     [[nodiscard]] std::string own_lock_key() const;
     // Registers the advisory strategy with that key, unless the job table exists.
     [[nodiscard]] std::string insert_own_lock_key_if_new() const;
+    // Appends unique_keys_mark to the registered claim strategy.
+    [[nodiscard]] std::string register_unique_keys() const;
     [[nodiscard]] std::string delete_registration() const;
     [[nodiscard]] std::string delete_registration_if_dropped() const;
     [[nodiscard]] std::string grant_reading() const;      // without "TO user"

@@ -5,6 +5,7 @@
 #include "sql/postgres/notify_trigger.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <rowq/table.hpp>
 
@@ -21,8 +22,11 @@ std::string outcome_columns(
            ",\n    errors " + json + ",\n";
 }
 
-std::string key_column(const InitOptions& options, const std::string& type) {
-    return options.partition_key ? "    partition_key " + type + ",\n" : "";
+std::string key_columns(
+    const Dialect& dialect, const InitOptions& options, const std::string& type) {
+    return (options.partition_key ? "    partition_key " + type + ",\n" : "") +
+           (options.unique_keys ? "    " + joined(unique_key_columns(dialect), ",\n    ") + ",\n"
+                                : "");
 }
 
 // Citus requires the distribution column in the primary key, which then cannot keep ids unique. So
@@ -38,6 +42,7 @@ std::vector<std::string> with_init_indexes(
     auto statements = required_indexes_ddl(dialect, table);
     statements.insert(statements.begin(), std::move(create_table));
     if (table.has(Role::failed_at)) statements.push_back(dead_index_ddl(dialect, table));
+    if (table.has(Role::unique_key)) statements.push_back(unique_key_ddl({dialect, table}).back());
     return statements;
 }
 
@@ -49,6 +54,7 @@ InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     options.partition_key = catalog.find("partition_key") != nullptr;
     options.bucket = is_bucket_column(catalog.find("bucket"));
     options.distributed = options.distributed && options.bucket;
+    options.unique_keys = catalog.find("unique_slot") != nullptr;
     options.omitted_roles.clear();
     for (const Role role : {Role::failed_at, Role::errors, Role::created_at}) {
         if (catalog.find(to_string(role)) == nullptr) options.omitted_roles.push_back(role);
@@ -72,6 +78,7 @@ Description init_description(const InitOptions& options) {
     if (has(Role::errors)) table = table.errors("errors");
     if (has(Role::created_at)) table = table.created_at("created_at", generated);
     if (options.partition_key) table = table.partition_key("partition_key", generated);
+    if (options.unique_keys) table = table.unique_key("unique_key");
     if (options.bucket) table = table.bucket("bucket");
     if (options.keep_done) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
@@ -102,7 +109,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
                        "    retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),\n"
                        "    attempt integer NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until timestamptz,\n";
-    text += key_column(options, "text");
+    text += key_columns(dialect, options, "text");
     text += outcome_columns(options, "timestamptz", "jsonb");
     text += "    headers jsonb NOT NULL DEFAULT '{}',\n"
             "    payload text NOT NULL,\n"
@@ -135,13 +142,17 @@ std::vector<std::string> mysql_create_table(
                        "    retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
                        "    attempt int NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until datetime(6),\n";
-    text += key_column(options, "varchar(255)");
+    text += key_columns(dialect, options, "varchar(255)");
     text += outcome_columns(options, "datetime(6)", "json");
     text += "    headers json NOT NULL DEFAULT ('{}'),\n"
             "    payload longtext NOT NULL,\n"
             "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6))";
     for (const auto& index : required_indexes(dialect, table))
         text += ",\n    INDEX " +
+                dialect.quote(index_name(table.relation(), index.suffix, max_name)) + " " +
+                index.columns;
+    if (const auto index = unique_index({dialect, table}); options.unique_keys)
+        text += ",\n    UNIQUE INDEX " +
                 dialect.quote(index_name(table.relation(), index.suffix, max_name)) + " " +
                 index.columns;
     text += "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
@@ -161,7 +172,7 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
                        ",\n"
                        "    attempt INTEGER NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until TEXT,\n";
-    text += key_column(options, "TEXT");
+    text += key_columns(dialect, options, "TEXT");
     text += outcome_columns(options, "TEXT", "TEXT");
     text += "    headers TEXT NOT NULL DEFAULT '{}',\n"
             "    payload TEXT NOT NULL,\n"

@@ -31,6 +31,7 @@ struct InitOptions {
     bool partition_key = false; // add that column, and the index for claims of one key
     bool bucket = false;        // PostgreSQL: add that column
     bool distributed = false;   // have Citus distribute the table by its bucket column
+    bool unique_keys = false;   // add the columns and the index of unique jobs
 };
 
 struct Version {

@@ -2,6 +2,7 @@
 #include "sql/fifo.hpp"
 
 #include "sql/strict_fifo.hpp"
+#include "sql/unique_keys.hpp"
 
 namespace rowq::detail::sql {
 
@@ -33,12 +34,13 @@ Sql head_id(const TableSql& t, std::string_view group) {
         const std::string is_later = priority + " > " + first + "." + priority;
         return first_of_group(source, group, t.id, conjunction({is_later, may_be_head(t)}));
     };
+    const Sql has_place = conjunction({is_pending(t), is_not_deferred(t)});
     Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
     if (!hints) {
         // With this expression in the scan's own select list, PostgreSQL may sort the group.
         const std::string columns = t.id + ", " + priority + ", " + t.column(Role::retry_after);
         return "(SELECT " + head + " ELSE " + first_due_after(t, "rowq_first") + " END FROM " +
-               first_of_group(t, group, columns, is_pending(t)) + " AS rowq_first)";
+               first_of_group(t, group, columns, has_place) + " AS rowq_first)";
     }
     // MariaDB has no correlated derived tables.
     TableSql later = t;
@@ -47,7 +49,7 @@ Sql head_id(const TableSql& t, std::string_view group) {
          << later.hinted(t.claim_index().index) << where({in_queue(t, group), is_pending(t)})
          << " ORDER BY " << t.column(Role::queue) << " DESC, " << priority
          << " DESC LIMIT 1) THEN NULL ELSE " << first_due_after(later, t.name) << " END";
-    return first_of_group(t, group, head, is_pending(t));
+    return first_of_group(t, group, head, has_place);
 }
 
 Sql has_due_head(const TableSql& t, std::string_view group) {

@@ -2,6 +2,7 @@
 
 #include "sql/buckets.hpp"
 #include "sql/table_sql.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <rowq/error.hpp>
 
@@ -33,6 +34,8 @@ std::optional<Parameter> written(
     case Role::status: return Parameter::status;
     case Role::created_at: return given(false, Parameter::now);
     case Role::bucket:
+    case Role::unique_key:
+    case Role::unique_slot:
     case Role::locked_by:
     case Role::failed_at:
     case Role::last_error:
@@ -46,12 +49,13 @@ std::optional<Parameter> written(
     throw Error(ErrorCode::invalid_config, "internal error: unknown column role in an insert");
 }
 
-// Refers to the first row's partition key, which all rows of a push share.
+// Refers to the partition key of the row `row`, which must be 0 if the rows share it.
 std::string inserted_bucket(
-    const Dialect& dialect, const Table& table, const std::vector<WrittenColumn>& values) {
+    const Dialect& dialect, const Table& table, const std::vector<WrittenColumn>& values,
+    std::size_t row) {
     for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
         if (values[i].name == table.column(Role::partition_key))
-            return bucket_of_new_job(dialect.placeholder(i + 1));
+            return bucket_of_new_job(dialect.placeholder(row * values.size() + i + 1));
     }
     return bucket_of_new_job("");
 }
@@ -74,8 +78,10 @@ Statement insert_jobs(
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
-    const auto bucket = table.bucketed() ? inserted_bucket(dialect, table, values) : "";
-    if (!bucket.empty()) columns.push_back(dialect.quote(table.column(Role::bucket)));
+    const TableSql t{dialect, table};
+    if (table.bucketed()) columns.push_back(t.column(Role::bucket));
+    if (shape.slot != Slot::none)
+        columns.insert(columns.end(), {t.column(Role::unique_key), t.column(Role::unique_slot)});
     Sql text;
     text << "INSERT INTO " << dialect.quote_table(table.name());
     if (columns.empty())
@@ -83,16 +89,21 @@ Statement insert_jobs(
     else
         text << " (" << joined(columns, ", ") << ") VALUES ";
     for (std::size_t row = 0; row < rows && !columns.empty(); ++row) {
-        text << (row == 0 ? "(" : ", (");
-        for (std::size_t i = 0; i < values.size(); ++i) {
-            if (i > 0) text << ", ";
-            text << Sql(values[i].value, values[i].time, same_in_all_rows(values[i].value));
-        }
-        if (!bucket.empty()) text << (values.empty() ? "" : ", ") << bucket;
-        text << ")";
+        std::vector<Sql> list;
+        for (const auto& column : values)
+            list.emplace_back(column.value, column.time, shape.shares(column.value));
+        if (table.bucketed())
+            list.emplace_back(inserted_bucket(dialect, table, values, shape.per_job ? row : 0));
+        const Sql data(Parameter::data, false);
+        if (shape.slot != Slot::none)
+            list.insert(list.end(), {data, shape.slot == Slot::last ? last_slot(t) : data});
+        text << (row == 0 ? "(" : ", (") << separated(list, ", ") << ")";
     }
-    const TableSql t{dialect, table};
     if (!dialect.returns_rows()) return t.statement(text);
+    if (const auto index = unique_index(t); shape.slot != Slot::none)
+        return t.statement(
+            text + " ON CONFLICT " + index.columns + " WHERE " + index.predicate +
+            " DO NOTHING RETURNING " + t.id + ", " + t.column(Role::unique_key));
     text << " RETURNING " << t.id;
     return t.statement(text, {Output::id});
 }

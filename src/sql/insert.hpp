@@ -5,6 +5,9 @@
 
 namespace rowq::detail::sql {
 
+// How a unique job gets its slot. Its key, and then the slot or the key again, are its last values.
+enum class Slot : std::uint8_t { none, given, last };
+
 // Which optional values a push supplies. A generated column without a value gets its default.
 struct InsertShape {
     bool priority = false;
@@ -13,14 +16,17 @@ struct InsertShape {
     bool partition_key = false;
     bool id = false;
     std::vector<std::string> columns = {}; // written last, each as a Parameter::data
-};
+    Slot slot = Slot::none;
+    bool per_job = false; // each row has its own queue and options
 
-// True for parameters that all rows of a multi-row insert share.
-[[nodiscard]] constexpr bool same_in_all_rows(Parameter parameter) noexcept {
-    return parameter == Parameter::queue || parameter == Parameter::priority ||
-           parameter == Parameter::status || parameter == Parameter::headers ||
-           parameter == Parameter::partition_key;
-}
+    // True for parameters that all rows of a multi-row insert share.
+    [[nodiscard]] bool shares(Parameter parameter) const noexcept {
+        return !per_job && (parameter == Parameter::queue || parameter == Parameter::priority ||
+                            parameter == Parameter::status || parameter == Parameter::headers ||
+                            parameter == Parameter::partition_key);
+    }
+    auto operator<=>(const InsertShape&) const = default;
+};
 
 // A column that an insert writes, and the parameter that supplies its value.
 struct WrittenColumn {
@@ -33,7 +39,8 @@ struct WrittenColumn {
 
 // Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
 // row's parameters follow written_columns(). Later rows add only the parameters that are not
-// same_in_all_rows(); a multi-row insert needs at least one of those.
+// shared; a multi-row insert needs at least one of those. With a slot, it skips the rows whose slot
+// is taken and also returns the keys, or on MySQL fails.
 [[nodiscard]] Statement insert_jobs(
     const Dialect& dialect, const Table& table, const InsertShape& shape, std::size_t rows = 1);
 

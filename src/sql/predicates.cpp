@@ -2,6 +2,7 @@
 #include "sql/predicates.hpp"
 
 #include "sql/custom_sql.hpp"
+#include "sql/unique_keys.hpp"
 
 namespace rowq::detail::sql {
 
@@ -138,9 +139,12 @@ Sql is_pending(const TableSql& t) { return is_unfinished_with(t, has_pending_sta
 
 Sql may_be_head(const TableSql& t, DueTime time) {
     if (!t.table.strict_order())
-        return conjunction({has_due_time(t, time), is_pending(t), is_not_skipped(t)});
-    if (!t.table.dead_head_blocks()) return is_pending(t);
-    return conjunction({has_pending_status(t), is_unset(t, Role::processed_at), passes_filter(t)});
+        return conjunction(
+            {has_due_time(t, time), is_pending(t), is_not_skipped(t), is_not_deferred(t)});
+    if (!t.table.dead_head_blocks()) return conjunction({is_pending(t), waits_for_no_later_job(t)});
+    return conjunction(
+        {has_pending_status(t), is_unset(t, Role::processed_at), passes_filter(t),
+         waits_for_no_later_job(t)});
 }
 
 Sql may_be_leased(const TableSql& t) {
@@ -166,7 +170,8 @@ Sql is_not_skipped(const TableSql& t) {
 }
 
 Sql is_still_due(const TableSql& t, DueTime time) {
-    return conjunction({has_due_time(t, time), is_pending(t), has_no_active_lease(t)});
+    return conjunction(
+        {has_due_time(t, time), is_pending(t), has_no_active_lease(t), is_not_deferred(t)});
 }
 
 Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {

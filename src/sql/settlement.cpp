@@ -49,13 +49,19 @@ Sql set_requeued(const TableSql& t) {
 // With a status, the columns locked_at and locked_by go on recording when and where the job ran.
 Sql set_finished(const TableSql& t, Status status) {
     const Role marker = status == Status::done ? Role::processed_at : Role::failed_at;
-    const Sql time = t.equals(marker, t.time(marker, Parameter::now));
-    if (!t.table.has(status)) return separated({time, clear_lease(t)}, ", ");
+    // A dead job that blocks its FIFO group keeps its key, so that it is first again after a redrive.
+    const bool keeps_key = status == Status::dead && t.table.dead_head_blocks();
+    const Sql slot =
+        keeps_key ? "CASE WHEN " + t.equals(Role::unique_slot, "0") + " THEN 0 END" : "NULL";
+    const Sql ended = separated(
+        {t.equals(marker, t.time(marker, Parameter::now)), t.equals(Role::unique_slot, slot)},
+        ", ");
+    if (!t.table.has(status)) return separated({ended, clear_lease(t)}, ", ");
     const auto* lease = t.table.find(Role::locked_until);
     const Sql holder = lease == nullptr        ? t.set_locked_by()
                        : lease->is_lease_start ? Sql()
                                                : t.equals(Role::locked_until, "NULL");
-    return separated({t.status_is(status), time, holder}, ", ");
+    return separated({t.status_is(status), ended, holder}, ", ");
 }
 
 Sql set_last_attempt(const TableSql& t) {
@@ -74,7 +80,9 @@ MovedColumns moved_columns(const TableSql& t) {
             return t.has(role) && t.table.column(role) == column.name;
         };
         names.push_back(t.dialect.quote(column.name));
-        values.push_back(is(Role::locked_until) || is(Role::locked_by) ? "NULL" : names.back());
+        values.push_back(
+            is(Role::locked_until) || is(Role::locked_by) || is(Role::unique_slot) ? "NULL"
+                                                                                   : names.back());
         if (is(Role::status) && t.table.writes_running()) values.back() = status_after_lease(t);
         if (is(Role::attempt) && t.uses(ClaimStrategy::row_lock)) values.back() = t.next_attempt();
         for (const Role role : {Role::last_error, Role::errors}) {
@@ -120,7 +128,9 @@ SettlementPlan settlement_plan(const TableSql& t) {
     } else if (t.table.moves_dead_letters_to_queue()) {
         const auto* queue = t.table.queue_column();
         const auto column = queue != nullptr ? t.dialect.quote(*queue) : t.column(Role::queue);
-        plan.dead_letter = update_steps(t, {column + " = " + Parameter::destination, end_attempt});
+        plan.dead_letter = update_steps(
+            t, {column + " = " + Parameter::destination, end_attempt,
+                t.equals(Role::unique_slot, "NULL")});
     } else {
         const auto moved = moved_columns(t);
         const Sql copy = "INSERT INTO " + t.dialect.quote_table(t.dead_letter) + " (" +

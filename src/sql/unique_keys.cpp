@@ -1,89 +1,216 @@
 #include "sql/unique_keys.hpp"
 
-#include "sql/job_view.hpp"
-
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
 
 namespace rowq::detail::sql {
 
 namespace {
 
-Sql twin_row(const TableSql& t) { return where({t.equals(Role::id, Parameter::id)}); }
+std::string slot_of(const TableSql& t) { return t.column(Role::unique_slot); }
 
-Sql select_twin(const TableSql& t) {
-    const auto flag = [](const Sql& condition) {
-        return "CASE WHEN " + condition + " THEN 1 ELSE 0 END";
-    };
-    const auto column = [&](Role role) { return t.has(role) ? t.column(role) : "NULL"; };
-    const Sql columns = separated(
-        {job_state({t}),
-         t.has(Role::queue) ? flag(queue_of_job(t) + " = " + Parameter::queue) : "1",
-         t.has(Role::locked_until) ? flag(column(Role::locked_until) + " IS NOT NULL") : "0",
-         column(Role::retry_after), column(Role::created_at),
-         t.find(Role::payload) != nullptr ? "SUBSTR(" + payload_as_string(t) + ", 1, 1000)"
-                                          : "NULL"},
-        ", ");
-    return "SELECT " + columns + " FROM " + t.name + twin_row(t);
+// The real queue column, even if partition keys act as FIFO groups. Null if there is none.
+const std::string* key_queue_column(const Table& table) {
+    if (table.ordered_by_key()) return table.queue_column();
+    return table.has(Role::queue) ? &table.column(Role::queue) : nullptr;
+}
+
+Sql in_key_queue(const TableSql& t, const Sql& queue) {
+    const auto* column = key_queue_column(t.table);
+    return column == nullptr ? Sql() : t.dialect.quote(*column) + " = " + queue;
+}
+
+std::string key_queue_of_row(const TableSql& t) {
+    const auto* column = key_queue_column(t.table);
+    return column == nullptr ? "''" : t.name + "." + t.dialect.quote(*column);
+}
+
+// The id of the job that holds the key of the outer row and meets `condition`, or NULL.
+Sql key_holder(const TableSql& t, const Sql& condition = {}) {
+    const Sql same_key = t.equals(Role::unique_key, t.name + "." + t.column(Role::unique_key));
+    return "(SELECT " + t.id + " FROM " + t.name + " AS rowq_holder" +
+           where({slot_of(t) + " = 0", same_key, in_key_queue(t, key_queue_of_row(t)), condition}) +
+           ")";
+}
+
+// Ignores the `where`, because another subscription may be running a job that fails it.
+Sql has_ended(const TableSql& t, bool counts_dead = true) {
+    const Sql status = separated(
+        {t.status_is(Status::pending), t.status_is(Status::running),
+         counts_dead ? "" : t.status_is(Status::dead)},
+        " OR ");
+    const auto unset = [&](Role role) { return t.has(role) ? t.column(role) + " IS NULL" : ""; };
+    const Sql open = conjunction(
+        {status.empty() ? "true" : "(" + status + ")", unset(Role::processed_at),
+         counts_dead ? unset(Role::failed_at) : ""});
+    return "((" + open + ") IS NOT TRUE)";
+}
+
+Sql gives_up_key(const TableSql& t) { return has_ended(t, !t.table.dead_head_blocks()); }
+
+std::string is_unleased(const TableSql& t) {
+    return t.has(Role::locked_until) ? t.column(Role::locked_until) + " IS NULL" : "true";
+}
+
+std::string random_slot(const TableSql& t) {
+    if (&t.dialect == &sqlite_dialect()) return "2 + abs(random() / 2)";
+    return t.dialect.returns_rows() ? "2 + floor(random() * 1e15)" : "2 + floor(rand() * 1e15)";
+}
+
+// IS TRUE keeps this a lookup by id.
+Sql where_job(const TableSql& t, const Sql& condition = "true") {
+    return where({t.equals(Role::id, Parameter::id), "(" + condition + ") IS TRUE"});
+}
+
+Statement set_slot(const TableSql& t, const Sql& slot, const Sql& rows) {
+    return t.statement("UPDATE " + t.name + " SET " + t.equals(Role::unique_slot, slot) + rows);
+}
+
+// IS TRUE keeps planners away from the claim index. Redriven jobs come first, as they are older.
+Statement select_deferred(const TableSql& t, const Sql& columns, const Sql& condition) {
+    const Sql queue = t.table.filter_column().empty() ? Sql() : in_key_queue(t, Parameter::queue);
+    return t.statement(
+        "SELECT " + columns + " FROM " + t.name + " WHERE " + slot_of(t) + " > 0 AND (" +
+        conjunction({queue, "NOT " + has_ended(t), condition}) + ") IS TRUE ORDER BY " +
+        slot_of(t) + " DESC LIMIT " + Parameter::limit);
 }
 
 } // namespace
 
-// The primary key begins with the unique key, and the other indexes have one column. Each statement
-// then has only one index to choose, even if the planner has no statistics.
-UniqueKeySql::UniqueKeySql(const ControlSql& control) {
-    const auto p = [&](std::size_t number) { return control.dialect().placeholder(number); };
-    const auto name = control.qualified(unique_keys_table);
-    const auto of_table = " WHERE table_name = " + control.job_table_key();
-    const auto of_key = fmt::format("{} AND queue = {} AND unique_key = {}", of_table, p(1), p(2));
-    const auto select =
-        "SELECT queue, unique_key, revision, job_id, job_fingerprint, next_id, next_fingerprint,"
-        " next_due_us, held_until_us, window_end_us, check_us FROM " +
-        name;
-
-    // PostgreSQL locks the row even though the condition prevents the update.
-    reserve = db::Query(fmt::format(
-        "INSERT INTO {} (table_name, queue, unique_key) VALUES ({}, {}, {}){}", name,
-        control.job_table_key(), p(1), p(2),
-        control.on_duplicate(
-            "unique_key, queue, table_name", control.pick("revision = 0 WHERE false", "", ""))));
-    find = db::Query(select + of_key);
-    // An old snapshot on PostgreSQL may also show a deleted row of the key. Locking it is a conflict.
-    find_reserved = db::Query(select + of_key + control.pick(" FOR UPDATE", " FOR UPDATE", ""));
-    try_lock = db::Query(select + of_key + control.pick(skip_locked, skip_locked, ""));
-    save = db::Query(fmt::format(
-        "UPDATE {} SET revision = {}, job_id = {}, job_fingerprint = {}, next_id = {},"
-        " next_fingerprint = {}, next_due_us = {}, held_until_us = {}, window_end_us = {},"
-        " check_us = {}{}",
-        name, p(3), p(4), p(5), p(6), p(7), p(8), p(9), p(10), p(11), of_key));
-    erase = db::Query("DELETE FROM " + name + of_key);
-
-    any = db::Query("SELECT 1 FROM " + name + " LIMIT 1");
-    with_followers =
-        db::Query(select + of_table + " AND check_us <= 0 ORDER BY check_us LIMIT 10000");
-    to_check = db::Query(fmt::format(
-        "{}{} AND check_us BETWEEN 1 AND {} ORDER BY check_us LIMIT {}", select, of_table, p(1),
-        p(2)));
-    of_job = db::Query(fmt::format(
-        "{0}{1} AND job_id = {2} UNION ALL {0}{1} AND check_us = 0 AND next_id = {2}", select,
-        of_table, p(1)));
-}
-
-TwinSql::TwinSql(const TableSql& t)
-    : find(t.statement(select_twin(t))),
-      lock(t.statement(select_twin(t) + t.lock_or_skip(RowChange::keeps_keys))),
-      remove(t.statement("DELETE FROM " + t.name + twin_row(t))) {
-    if (!t.has(Role::retry_after)) return;
-    reschedule = t.statement(
-        "UPDATE " + t.name + " SET " +
-        t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::due_at)) + twin_row(t));
-}
-
-Statement sqlite_reuses_ids(const TableSql& t) {
-    const auto schema = t.table.schema();
+// MySQL's binary collation would still ignore trailing spaces.
+std::vector<std::string> unique_key_columns(const Dialect& dialect) {
     return {
-        "SELECT 1 FROM " + (schema.empty() ? "" : t.dialect.quote(schema) + ".") +
-        "sqlite_master WHERE type = 'table' AND name = " + literal(t.table.relation()) +
-        " COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'"};
+        dialect.returns_rows() ? "unique_key text" : "unique_key varbinary(255)",
+        "unique_slot bigint"};
+}
+
+std::vector<std::string> unique_index_columns(const Table& table) {
+    std::vector<std::string> names;
+    for (const Role role : {Role::unique_slot, Role::unique_key})
+        names.emplace_back(table.has(role) ? table.column(role) : to_string(role));
+    if (const auto* queue = key_queue_column(table)) names.push_back(*queue);
+    return names;
+}
+
+IndexParts unique_index(const TableSql& t) {
+    auto names = unique_index_columns(t.table);
+    for (auto& name : names) name = t.dialect.quote(name);
+    return {"_unique_key", "(" + joined(names, ", ") + ")", names.front() + " IS NOT NULL"};
+}
+
+bool has_unique_index(const TableSql& t) {
+    const auto columns = unique_index_columns(t.table);
+    return std::ranges::count(t.catalog.indexes, columns, &CatalogIndex::columns) > 0;
+}
+
+std::vector<std::string> unique_key_ddl(const TableSql& t) {
+    std::vector<std::string> statements;
+    for (const auto& column : unique_key_columns(t.dialect)) {
+        if (!t.has(Role::unique_key) && !t.catalog.find(column.substr(0, column.find(' '))))
+            statements.push_back("ALTER TABLE " + t.name + " ADD " + column);
+    }
+    auto index = t.dialect.index_ddl(t.table, unique_index(t));
+    if (!has_unique_index(t)) statements.push_back(index.insert(index.find("INDEX"), "UNIQUE "));
+    return statements;
+}
+
+Sql is_not_deferred(const TableSql& t) {
+    return t.has(Role::unique_slot) ? "(" + slot_of(t) + " > 0) IS NOT TRUE" : "";
+}
+
+Sql waits_for_no_later_job(const TableSql& t) {
+    if (!t.has(Role::unique_slot)) return {};
+    std::vector<std::string> place;
+    for (const auto& column : t.sort_columns()) place.push_back(t.name + "." + column.name);
+    const Sql later = "((" + t.claim_order() + ") > (" + joined(place, ", ") + ")) IS TRUE";
+    return "(" + is_not_deferred(t) + " OR " + key_holder(t, later) + " IS NULL)";
+}
+
+Sql redriven_slot(const TableSql& t, bool moves) {
+    return "CASE" + (moves ? "" : " WHEN " + slot_of(t) + " = 0 THEN 0") + " WHEN " +
+           t.column(Role::unique_key) + " IS NOT NULL THEN " + random_slot(t) + " END";
+}
+
+Sql last_slot(const TableSql& t) {
+    return "(SELECT count(*) FROM " + t.name + " AS rowq_deferred" +
+           where(
+               {slot_of(t) + " = 1", t.equals(Role::unique_key, {Parameter::data, false}),
+                in_key_queue(t, {Parameter::queue, false})}) +
+           ")";
+}
+
+// Repeats the last key up to a power of two, which keeps the number of distinct statements small.
+Statement select_existing_jobs(
+    const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
+    bool only_deferred) {
+    std::vector<Sql> list;
+    for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i)
+        list.push_back(Sql::value(std::string(keys[std::min(i, keys.size() - 1)])));
+    const Sql cancelled =
+        t.dialect.exact_text(t.as_text(t.readable(t.table.column(Role::id)))) + " IN (SELECT " +
+        t.dialect.exact_text("job_id") + " FROM " + control.qualified(requests_table) +
+        " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
+    const auto key = t.column(Role::unique_key);
+    return t.statement(
+        "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) + "), " +
+        has_ended(t) + " OR " + cancelled + " FROM " + t.name +
+        where(
+            {slot_of(t) + (only_deferred ? " = 1" : " IN (0, 1)"),
+             key + " IN (" + separated(list, ", ") + ")", in_key_queue(t, Parameter::queue)}));
+}
+
+Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked) {
+    const Sql unchanged = conjunction(
+        {t.equals(Role::unique_slot, std::to_string(slot)),
+         t.equals(Role::unique_key, Parameter::key), is_unleased(t)});
+    const auto lock = RowChange::keeps_keys;
+    return t.statement(
+        "SELECT 1 FROM " + t.name + where_job(t, unchanged) +
+        (skips_locked ? t.lock_or_skip(lock) : std::string(t.dialect.row_lock(lock))));
+}
+
+Statement select_awaited_job(const TableSql& t) {
+    return t.statement(
+        "SELECT " + key_holder(t) + ", " + t.column(Role::unique_key) + " FROM " + t.name +
+        where_job(t, slot_of(t) + " > 0"));
+}
+
+UniqueJobSql::UniqueJobSql(const TableSql& t)
+    : take_write_lock(set_slot(t, "NULL", " WHERE false")),
+      any_deferred(select_deferred(t, "1", {})),
+      promotable(select_deferred(
+          t,
+          separated({t.id, t.column(Role::unique_key), key_queue_of_row(t), key_holder(t)}, ", "),
+          key_holder(t, "NOT " + gives_up_key(t)) + " IS NULL")),
+      remove(t.statement("DELETE FROM " + t.name + where_job(t))),
+      try_lock(t.statement(
+          "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
+      set_aside(set_slot(t, random_slot(t), where_job(t, slot_of(t) + " = 1"))),
+      release(set_slot(t, "NULL", where_job(t, gives_up_key(t)))),
+      promote(set_slot(t, "0", where_job(t, slot_of(t) + " > 0"))) {}
+
+UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
+    const auto query = [&](const std::string& text) {
+        const auto p = [&](std::size_t number) { return control.dialect().placeholder(number); };
+        return db::Query(fmt::format(
+            fmt::runtime(text), control.qualified(unique_keys_table), p(1), p(2), p(3), p(4),
+            fmt::arg("table", control.job_table_key())));
+    };
+    const std::string row = " WHERE table_name = {table} AND queue = {1} AND unique_key = {2}";
+    // PostgreSQL locks the row even though the condition prevents the update.
+    reserve = query(
+        "INSERT INTO {0} (table_name, queue, unique_key) VALUES ({table}, {1}, {2})" +
+        control.on_duplicate(
+            "unique_key, queue, table_name", control.pick("revision = 0 WHERE false", "", "")));
+    find = query(
+        "SELECT job_id, window_end_us FROM {0}" + row +
+        std::string(control.dialect().row_lock(RowChange::keeps_keys)));
+    open = query("UPDATE {0} SET job_id = {3}, window_end_us = {4}, check_us = {4}" + row);
+    ended = query("SELECT queue, unique_key FROM {0} WHERE table_name = {table}"
+                  " AND check_us <= {1} AND window_end_us <= {1} ORDER BY check_us LIMIT {2}");
+    erase = query("DELETE FROM {0}" + row + " AND window_end_us <= {3}");
 }
 
 } // namespace rowq::detail::sql

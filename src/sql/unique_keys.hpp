@@ -1,4 +1,11 @@
-// The statements on rowq_unique_keys, and on the jobs that its rows point to.
+// The SQL of unique jobs. A unique index on (slot, key, queue) admits one job to each slot of a key,
+// and claims take no job whose slot is above 0. Two jobs of a key therefore never run at once,
+// whatever publishers and workers do.
+//
+//   NULL       the job has no key, or has ended
+//   0          the job holds its key
+//   1          the job is deferred until it can move to slot 0
+//   2 or more  likewise, but pushes ignore it; random, so that a redrive meets no conflict
 #pragma once
 
 #include "sql/control_tables.hpp"
@@ -9,45 +16,60 @@ namespace rowq::detail::sql {
 inline constexpr std::string_view unique_keys_table = "rowq_unique_keys";
 inline constexpr std::size_t max_unique_key_bytes = 255;
 
-// Each comment gives the parameters in parentheses. A "key" is a queue and a unique key. A "record"
-// is a key followed by revision, job_id, job_fingerprint, next_id, next_fingerprint, next_due_us,
-// held_until_us, window_end_us and check_us. Times are microseconds since 1970.
-struct UniqueKeySql {
-    explicit UniqueKeySql(const ControlSql& control);
+// The definitions of the standard table's two columns, and the names of those in the index.
+[[nodiscard]] std::vector<std::string> unique_key_columns(const Dialect& dialect);
+[[nodiscard]] std::vector<std::string> unique_index_columns(const Table& table);
+[[nodiscard]] IndexParts unique_index(const TableSql& t);
+[[nodiscard]] bool has_unique_index(const TableSql& t);
+// The DDL that adds the columns and the index, as far as the catalog lacks them.
+[[nodiscard]] std::vector<std::string> unique_key_ddl(const TableSql& t);
 
-    db::Query reserve; // (key); locks the row, after inserting an empty one if there is none
-    // These take a key and select its record.
-    db::Query find;
-    db::Query find_reserved; // sees the latest version at any isolation level
-    db::Query try_lock;      // skips a row that another session has locked
-    db::Query save;          // (record)
-    db::Query erase;         // (key)
+// These two conditions are empty if the table has no unique keys.
+[[nodiscard]] Sql is_not_deferred(const TableSql& t);
+// In strict order a deferred job keeps its place, unless it would block the job that it waits for.
+[[nodiscard]] Sql waits_for_no_later_job(const TableSql& t);
 
-    db::Query any;            // returns a row if some job table has a key
-    db::Query with_followers; // selects the records that have a next_id
-    db::Query to_check;       // (time, limit); selects the other records whose check is due
-    db::Query of_job;         // (id); selects the records that point to the job
+// The slot of a job that is redriven, within its queue or from another queue or table.
+[[nodiscard]] Sql redriven_slot(const TableSql& t, bool moves);
+// The slot in which a new job conflicts with the last job of its key, which is a Parameter::data.
+[[nodiscard]] Sql last_slot(const TableSql& t);
 
-    // Guard `reserve` on PostgreSQL, where a serialization failure aborts the transaction.
-    db::Query savepoint{"SAVEPOINT rowq_keys"};
-    db::Query roll_back{"ROLLBACK TO SAVEPOINT rowq_keys"};
-    db::Query release{"RELEASE SAVEPOINT rowq_keys"};
-};
+// Selects the jobs in slots 0 and 1 of `keys` in Parameter::queue: the id, key and slot, whether the
+// job is leased, and whether it has ended or is being cancelled.
+[[nodiscard]] Statement select_existing_jobs(
+    const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
+    bool only_deferred = false);
+// Locks and selects the job Parameter::id if it is unleased and still has Parameter::key and `slot`.
+[[nodiscard]] Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked);
+// Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
+// No row if the job is not deferred.
+[[nodiscard]] Statement select_awaited_job(const TableSql& t);
 
-// Statements on the job Parameter::id. They ignore the table's `where`, because processes with
-// different conditions share the keys.
-struct TwinSql {
-    explicit TwinSql(const TableSql& t);
+struct UniqueJobSql {
+    explicit UniqueJobSql(const TableSql& t);
 
-    // Selects the job's JobState, whether it is in the queue Parameter::queue, whether it has a
-    // lease (expired or not), its retry_after, its created_at and the beginning of its payload.
-    Statement find;
-    Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
+    Statement take_write_lock; // SQLite; changes nothing
+    // These read the subscription's deferred jobs. `promotable` selects the id, key and queue of up to
+    // Parameter::limit that can take their key, and the ended job that is still in slot 0, or NULL.
+    Statement any_deferred, promotable;
+    // These are about the job Parameter::id.
     Statement remove;
-    std::optional<Statement> reschedule; // to Parameter::due_at; needs a retry_after column
+    Statement try_lock;  // selects a row unless another session has locked it
+    Statement set_aside; // frees slot 1, but leaves the job deferred
+    Statement release;   // frees the slot of a job that has ended
+    Statement promote;   // moves a deferred job to slot 0
 };
 
-// SQLite: returns a row if the table was created without AUTOINCREMENT.
-[[nodiscard]] Statement sqlite_reuses_ids(const TableSql& t);
+// A window outlasts its job, so it is a row of rowq_unique_keys. The comments give the parameters.
+// Times are microseconds since 1970.
+struct UniqueWindowSql {
+    explicit UniqueWindowSql(const ControlSql& control);
+
+    db::Query reserve; // (queue, key); locks the row, after inserting one if there is none
+    db::Query find;    // (queue, key); selects the job's id and the window's end
+    db::Query open;    // (queue, key, job id, end)
+    db::Query ended;   // (now, limit); selects queue and key
+    db::Query erase;   // (queue, key, now)
+};
 
 } // namespace rowq::detail::sql

@@ -9,11 +9,11 @@
 namespace rowq::detail {
 
 std::string_view to_string(Role role) noexcept {
-    static constexpr std::array names{"id",        "queue",        "priority",      "retry_after",
-                                      "attempt",   "locked_until", "processed_at",  "partition_key",
-                                      "headers",   "payload",      "status",        "locked_by",
-                                      "failed_at", "last_error",   "errors",        "created_at",
-                                      "bucket",    "order_by",     "header_column", "data"};
+    static constexpr std::array names{
+        "id",           "queue",         "priority",      "retry_after", "attempt", "locked_until",
+        "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
+        "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
+        "unique_slot",  "order_by",      "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 

@@ -11,6 +11,9 @@ class UniqueCommand : public CliTest {};
 ROWQ_CASES(UniqueCommand, cases_of(ClaimStrategy::lease));
 
 TEST_P(UniqueCommand, reports_each_outcome) {
+    EXPECT_NE(run("rowq push a --unique k").err.find("--unique-keys"), std::string::npos);
+    ASSERT_EQ(run("rowq init --unique-keys && rowq init --unique-keys && rowq init").status, 0);
+    EXPECT_EQ(session().one("SELECT claim FROM rowq_tables"), "lease+unique-keys");
     EXPECT_EQ(run("rowq push a --unique k --unique-window 1d").out, "1 inserted\n");
     EXPECT_EQ(run("rowq push b --unique k --json").out, "{\"id\":1,\"outcome\":\"duplicate\"}\n");
     EXPECT_EQ(
@@ -23,6 +26,14 @@ TEST_P(UniqueCommand, reports_each_outcome) {
     EXPECT_NE(run("rowq show 3 --json").out.find(R"("unique_key":"l")"), std::string::npos);
     EXPECT_EQ(run("rowq push a --on-conflict follow").status, 2);
     EXPECT_EQ(run("echo no tab | rowq push --unique-lines").status, 2);
+}
+
+TEST_P(UniqueCommand, works_on_an_adopted_table) {
+    const auto ended =
+        run("rowq init -q --table mine --unique-keys && rowq adopt mine > mine.toml && "
+            "rowq --config mine.toml --table mine push a --queue q --unique k && "
+            "rowq --config mine.toml --table mine work --queue q --exec cat --drain");
+    EXPECT_EQ(ended.out, "1 inserted\na") << ended.err;
 }
 
 class RetentionOptions : public CliTest {};

@@ -259,6 +259,13 @@ TEST_P(CallerTransactions, busy_or_aborted_connection_is_rejected) {
     EXPECT_EQ(count(), 1);
 }
 
+TEST_P(CallerTransactions, never_truncate_a_value_whatever_the_sql_mode) {
+    if (!mysql()) GTEST_SKIP() << "only MySQL and MariaDB have a lenient mode";
+    session().run("ALTER TABLE jobs MODIFY payload varchar(10)");
+    own().run("SET sql_mode = ''");
+    expect_refused({std::string(11, 'x')});
+}
+
 class CallerTransactionsOnPostgres : public CallerTransactions {};
 ROWQ_CASES(CallerTransactionsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

@@ -137,7 +137,8 @@ TEST_P(SeveralWriters, refuse_changes_that_must_see_a_workers_lock) {
     pose_as_galera(node);
     Broker client(node.url(), options());
     migrate(client);
-    Publisher<std::string> publisher(client, jobs(), "q");
+    add_unique_keys(database());
+    Publisher<std::string> publisher(client, jobs().unique_key("unique_key"), "q");
     const auto push = [&](OnConflict policy) {
         return error_of([&] { publisher.push_unique("key", "job", {policy}); });
     };

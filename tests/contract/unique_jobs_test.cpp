@@ -1,4 +1,4 @@
-// Unique jobs: conflict policies against waiting and running twins, and concurrent pushes.
+// Unique jobs: conflict policies against waiting and running jobs, and concurrent pushes.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
 #include "support/matrix.hpp"
@@ -32,9 +32,33 @@ protected:
         if (IsSkipped() || HasFatalFailure()) return;
         session().run("ALTER TABLE jobs DROP COLUMN processed_at");
         if (!lease()) session().run("ALTER TABLE jobs DROP COLUMN locked_until");
+        session().run("ALTER TABLE jobs ADD failed_at " + of("timestamptz", "TEXT", "datetime(6)"));
+        add_unique_keys(database());
         pushing.emplace(database().url(), options().pool_size(8));
         migrate(*pushing);
         publisher.emplace(*pushing, jobs(), "q");
+    }
+
+    [[nodiscard]] Table<void> jobs(const Roles& roles = {}) const {
+        return QueueTest::jobs(roles).failed_at("failed_at").unique_key("unique_key");
+    }
+    // Adds the job 1, "a", that holds the key and is backing off, and the deferred job 2, "b".
+    void add_pair() {
+        session().run("DELETE FROM jobs");
+        add({.id = 1, .payload = "a", .due = far_future, .attempt = 2});
+        add({.id = 2, .payload = "b"});
+        session().run("UPDATE jobs SET unique_key = 'key', unique_slot = id - 1");
+    }
+    // Runs the queue until it is empty, and returns the payloads in the order of their runs.
+    Texts drain(const Table<void>& table) {
+        Texts seen;
+        Broker worker = broker();
+        worker.subscribe(table, "q", [&](const std::string& payload) { seen.push_back(payload); })
+            .poll_interval(often);
+        worker.start();
+        EXPECT_TRUE(eventually([&] { return count("queue = 'q' AND failed_at IS NULL") == 0; }));
+        worker.stop();
+        return seen;
     }
 
     PushResult push(const std::string& payload, OnConflict policy = OnConflict::keep) {
@@ -108,6 +132,9 @@ protected:
             concurrently(sessions, [&](std::size_t i) {
                 if (sqlite()) begin(*own[i], level);
                 results[i] = push_on(*own[i], "a", OnConflict::keep);
+                // The push reads the job table, so PostgreSQL may refuse a loser's later writes.
+                if (postgres() && level == "SERIALIZABLE" && results[i].outcome == duplicate)
+                    own[i]->run("ROLLBACK; BEGIN");
                 own[i]->run("INSERT INTO orders VALUES (1); COMMIT");
             });
             expect_one_job(results);
@@ -121,7 +148,7 @@ protected:
 
 ROWQ_EVERY_CASE(UniqueJobs);
 
-TEST_P(UniqueJobs, policies_apply_to_a_waiting_twin) {
+TEST_P(UniqueJobs, policies_apply_to_a_waiting_job) {
     const auto first = push("a");
     EXPECT_EQ(first.outcome, inserted);
     EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
@@ -133,7 +160,7 @@ TEST_P(UniqueJobs, policies_apply_to_a_waiting_twin) {
     EXPECT_EQ(recorder->count(Event::Kind::unique_push), 5U);
 }
 
-TEST_P(UniqueJobs, one_follower_waits_for_a_running_twin) {
+TEST_P(UniqueJobs, one_deferred_job_waits_for_a_running_job) {
     Gate gate;
     std::mutex mutex;
     Texts log;
@@ -157,7 +184,7 @@ TEST_P(UniqueJobs, one_follower_waits_for_a_running_twin) {
 
     EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
     const auto second = push("c", OnConflict::replace);
-    EXPECT_EQ(second.outcome, queued_behind);
+    EXPECT_EQ(second.outcome, deferred);
     EXPECT_EQ(push("d", OnConflict::follow), (PushResult{second.id, duplicate}));
     const auto third = push("e", OnConflict::replace);
     EXPECT_EQ(third.outcome, replaced);
@@ -167,10 +194,10 @@ TEST_P(UniqueJobs, one_follower_waits_for_a_running_twin) {
     EXPECT_EQ(admin.find(first.id).value().unique_key, "key");
     EXPECT_EQ(admin.find(third.id).value().unique_key, "key");
     const auto reason = admin.explain(third.id).reasons.front();
-    EXPECT_EQ(reason.code, "behind_twin");
+    EXPECT_EQ(reason.code, "deferred");
     EXPECT_EQ(reason.blocking_job, first.id);
 
-    publisher->push("later"); // the free worker would have taken the follower first
+    publisher->push("later"); // the free worker would have taken the deferred job first
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
     gate.open();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
@@ -198,18 +225,12 @@ TEST_P(UniqueJobs, a_handler_pushes_its_own_key_in_its_transaction) {
     worker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     worker.stop();
-    EXPECT_EQ(outcomes, (std::vector{duplicate, queued_behind, replaced, duplicate}));
+    EXPECT_EQ(outcomes, (std::vector{duplicate, deferred, replaced, duplicate}));
     EXPECT_EQ(seen, (Texts{"a", "d"}));
 }
 
-TEST_P(UniqueJobs, an_open_transaction_neither_blocks_nor_replaces_a_running_twin) {
+TEST_P(UniqueJobs, an_open_transaction_neither_blocks_nor_replaces_a_running_job) {
     const auto own = database().connect();
-    if (sqlite() && row_lock()) {
-        begin(*own, "");
-        const auto error = error_of([&] { push_on(*own, "a", OnConflict::replace); });
-        EXPECT_EQ(error.value().code(), ErrorCode::invalid_config);
-        return;
-    }
     Gate gate;
     push("a");
     Broker worker = broker();
@@ -218,7 +239,7 @@ TEST_P(UniqueJobs, an_open_transaction_neither_blocks_nor_replaces_a_running_twi
     ASSERT_TRUE(eventually_reported(Event::Kind::started));
     begin(*own, "SERIALIZABLE");
     EXPECT_EQ(push_on(*own, "b", OnConflict::keep).outcome, duplicate);
-    EXPECT_EQ(push_on(*own, "c", OnConflict::follow).outcome, queued_behind);
+    EXPECT_EQ(push_on(*own, "c", OnConflict::follow).outcome, deferred);
     gate.open();
     EXPECT_TRUE(sqlite() || eventually_settled(Outcome::Kind::ack));
     own->run("ROLLBACK");
@@ -245,6 +266,133 @@ TEST_P(UniqueJobs, replacing_under_load_never_loses_the_last_payload_or_overlaps
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(UniqueJobs, replace_removes_a_failing_job_and_the_one_deferred_behind_it) {
+    add_pair();
+    EXPECT_EQ(push("corrected", OnConflict::replace).outcome, replaced);
+    EXPECT_EQ(drain(jobs()), Texts{"corrected"});
+}
+
+TEST_P(UniqueJobs, retrying_a_queue_does_not_release_a_deferred_job) {
+    add_pair();
+    Admin(*pushing, jobs()).retry_now({.queue = "q"});
+    EXPECT_EQ(drain(jobs()), (Texts{"a", "b"}));
+}
+
+TEST_P(UniqueJobs, a_job_that_is_being_cancelled_makes_no_push_a_duplicate) {
+    Gate gate;
+    const auto first = push("a");
+    Texts seen;
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [&](const std::string& payload) {
+        seen.push_back(payload);
+        gate.wait();
+        return payload == "a" ? retry() : ack();
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_EQ(Admin(*pushing, jobs()).cancel(first.id, 0ms), CancelResult::requested);
+    const auto second = push("b");
+    EXPECT_EQ(second.outcome, deferred);
+    EXPECT_EQ(push("c"), (PushResult{second.id, duplicate}));
+    gate.open();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    worker.stop();
+    EXPECT_EQ(seen, (Texts{"a", "b"}));
+}
+
+TEST_P(UniqueJobs, a_deferred_job_runs_however_an_operator_ends_the_existing_one) {
+    const Admin admin(*pushing, jobs());
+    const std::vector<std::function<void()>> endings{
+        [&] { admin.cancel(1); },
+        [&] { admin.remove(1); },
+        [&] { admin.cancel_all({.ids = {1}}); },
+        [&] { admin.remove_all({.ids = {1}}); },
+        [&] { session().run("DELETE FROM jobs WHERE id = 1"); },
+        [&] { session().run("UPDATE jobs SET queue = 'other' WHERE id = 1"); },
+        [&] { session().run("UPDATE jobs SET failed_at = retry_after WHERE id = 1"); }};
+    for (const auto& end : endings) {
+        add_pair();
+        end();
+        EXPECT_EQ(drain(jobs()), Texts{"b"});
+    }
+}
+
+TEST_P(UniqueJobs, every_final_outcome_frees_the_key_of_a_row_that_stays) {
+    session().run("ALTER TABLE jobs ADD processed_at " + of("timestamptz", "TEXT", "datetime(6)"));
+    for (const auto& outcome : {ack(), drop(), dead_letter()}) {
+        add_pair();
+        session().run("UPDATE jobs SET retry_after = " + literal(JobRow().due));
+        Broker worker = broker();
+        worker
+            .subscribe(
+                jobs({.processed_at = true}), "q", [&](const std::string&) { return outcome; })
+            .max_attempts(5);
+        worker.start();
+        EXPECT_TRUE(eventually([&] { return count("unique_slot IS NULL") == 2; }));
+    }
+}
+
+TEST_P(UniqueJobs, a_redriven_job_waits_for_the_job_that_has_taken_its_key) {
+    const Admin admin(*pushing, jobs());
+    admin.cancel(push("a").id);
+    EXPECT_EQ(publisher->push_unique("key", "b", {.push = {.priority = 5}}).outcome, inserted);
+    EXPECT_EQ(admin.redrive({.ids = {1}}), 1);
+    EXPECT_EQ(drain(jobs()), (Texts{"b", "a"}));
+}
+
+class UniqueJobsInOrder : public UniqueJobs {};
+ROWQ_CASES(UniqueJobsInOrder, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
+
+TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_it_waits_for) {
+    require_account(database());
+    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict}) {
+        for (const bool by_key : {false, true}) {
+            const auto table = by_key ? jobs({.partition_key = true}) : jobs().fifo(order);
+            const auto send = [&](const std::string& payload, int priority) {
+                const PushOptions values{.priority = priority, .columns = {{"account", "x"}}};
+                return publisher->push_unique("key", payload, {OnConflict::follow, {}, values})
+                    .outcome;
+            };
+            send("a", 5);
+            Texts seen;
+            Broker worker = broker();
+            auto subscription = worker
+                                    .subscribe(
+                                        table, "q",
+                                        [&](const std::string& payload) {
+                                            seen.push_back(payload);
+                                            if (seen.size() > 1) return ack();
+                                            EXPECT_EQ(send("b", 0), deferred);
+                                            return retry_after(10ms);
+                                        })
+                                    .poll_interval(often);
+            if (by_key) subscription.ordered_by_key(order);
+            worker.start();
+            ASSERT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
+            worker.stop();
+            EXPECT_EQ(seen, (Texts{"a", "a", "b"}));
+        }
+    }
+}
+
+TEST_P(UniqueJobsInOrder, strict_order_survives_deferral_and_redrive) {
+    const auto table = jobs().fifo(FifoOrder::strict);
+    add_pair();
+    add({.id = 3, .payload = "c"});
+    const Admin admin(*pushing, table);
+    admin.cancel(1);
+    EXPECT_EQ(admin.redrive({.ids = {1}}), 1);
+    EXPECT_EQ(drain(table), (Texts{"a", "b", "c"}));
+}
+
+TEST_P(UniqueJobsInOrder, a_job_that_waits_for_a_later_one_is_no_head) {
+    insert_range(session(), 1, 2);
+    session().run("UPDATE jobs SET unique_key = 'key', unique_slot = 2 - id");
+    EXPECT_EQ(drain(jobs().fifo(FifoOrder::strict)), (Texts{"2", "1"}));
+}
+
 class UniqueKeys : public UniqueJobs {};
 ROWQ_CASES(UniqueKeys, cases_of(ClaimStrategy::lease));
 
@@ -266,7 +414,7 @@ TEST_P(UniqueKeys, sixty_four_transactions_leave_one_job_at_every_isolation_leve
     race_in_transactions(64);
 }
 
-TEST_P(UniqueKeys, an_old_snapshot_does_not_mistake_a_finished_twin) {
+TEST_P(UniqueKeys, an_old_snapshot_does_not_mistake_a_finished_job) {
     if (sqlite()) GTEST_SKIP() << "a writer has no old snapshot";
     const auto own = database().connect();
     push("a");
@@ -307,7 +455,7 @@ TEST_P(UniqueKeys, a_bulk_push_keeps_its_order_and_merges_repeated_keys) {
     EXPECT_EQ(payloads(), (Texts{"2", "3", "4"}));
 }
 
-TEST_P(UniqueKeys, bulk_pushes_in_opposite_orders_do_not_deadlock) {
+TEST_P(UniqueKeys, bulk_pushes_in_opposite_orders_both_succeed) {
     concurrently(2, [&](std::size_t thread) {
         std::vector<UniqueJob<std::string>> batch;
         for (int i = 0; i < 210; ++i) batch.push_back({std::to_string(i), "x"});
@@ -315,18 +463,18 @@ TEST_P(UniqueKeys, bulk_pushes_in_opposite_orders_do_not_deadlock) {
         publisher->push_many_unique(batch);
     });
     EXPECT_EQ(count(), 210);
-    EXPECT_EQ(pushing->conflicts(), 0U);
 }
 
 TEST_P(UniqueKeys, a_window_outlasts_its_job) {
     const auto first = publisher->push_unique("key", "a", {.window = 24h});
     session().run("DELETE FROM jobs");
-    EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
+    EXPECT_EQ(
+        publisher->push_unique("key", "b", {.window = 1h}), (PushResult{first.id, duplicate}));
     session().run("UPDATE rowq_unique_keys SET window_end_us = 1");
-    EXPECT_EQ(push("c").outcome, inserted);
+    EXPECT_EQ(publisher->push_unique("key", "c", {.window = 1h}).outcome, inserted);
 }
 
-TEST_P(UniqueKeys, a_job_that_reuses_the_id_is_not_a_twin) {
+TEST_P(UniqueKeys, a_job_that_reuses_the_id_has_no_key) {
     const auto first = push("a");
     session().run("DELETE FROM jobs");
     add({.id = std::get<std::int64_t>(first.id), .payload = "unrelated"});
@@ -334,7 +482,7 @@ TEST_P(UniqueKeys, a_job_that_reuses_the_id_is_not_a_twin) {
     EXPECT_EQ(payloads(), (Texts{"unrelated", "b"}));
 }
 
-TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_a_redrive_ignores_twins) {
+TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_redriven_jobs_take_turns) {
     for (const char* payload : {"a", "b"}) {
         EXPECT_EQ(push(payload).outcome, inserted);
         Broker worker = broker();
@@ -346,22 +494,54 @@ TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_a_redrive_ignores_twins) {
     }
     const Admin admin(*pushing, jobs(), {.dead_letter = "dead"});
     EXPECT_EQ(admin.redrive({}, {}, "q"), 2);
-    EXPECT_EQ(to_string(push("c").id), session().one("SELECT id FROM jobs WHERE payload = 'b'"));
-    EXPECT_EQ(count("queue = 'q'"), 2);
+    EXPECT_EQ(count("queue = 'q' AND unique_slot > 1"), 2);
+    EXPECT_EQ(drain(jobs()).size(), 2U);
 }
 
-TEST_P(UniqueKeys, workers_delete_keys_that_nothing_needs) {
-    publisher->push_unique("finished", "x");
-    publisher->push_unique("window", "x", {.window = 24h});
+TEST_P(UniqueKeys, only_windows_leave_rows_and_workers_delete_them_in_one_go) {
+    std::vector<UniqueJob<std::string>> batch;
+    for (int i = 0; i < 5'000; ++i) batch.push_back({std::to_string(i), "x"});
+    publisher->push_many_unique(batch);
+    EXPECT_EQ(keys(), 0);
     session().run("DELETE FROM jobs");
-    publisher->push_unique("waiting", "x", {.push = {.delay = 24h}});
-    session().run("UPDATE rowq_unique_keys SET check_us = 1");
+    publisher->push_many_unique(batch, {.window = 1us});
+    publisher->push_unique("open", "x", {.window = 24h});
+    session().run("DELETE FROM jobs");
+    EXPECT_EQ(keys(), 5'001);
     Broker worker = broker();
     worker.subscribe(jobs(), "q", [](const std::string&) {});
     worker.start();
-    ASSERT_TRUE(eventually([&] { return keys() == 2; })) << recorder->troubles();
-    EXPECT_EQ(publisher->push_unique("window", "x").outcome, duplicate);
-    EXPECT_EQ(publisher->push_unique("waiting", "x").outcome, duplicate);
+    ASSERT_TRUE(eventually([&] { return keys() == 1; })) << recorder->troubles();
+    EXPECT_EQ(publisher->push_unique("open", "x", {.window = 24h}).outcome, duplicate);
+}
+
+TEST_P(UniqueKeys, any_number_of_jobs_can_be_deferred) {
+    insert_range(session(), 1, 20'400);
+    session().run(
+        "UPDATE jobs SET unique_key = id % 10200, unique_slot = CASE WHEN id > 10200 THEN 1 ELSE 0 END;"
+        "UPDATE jobs SET retry_after = " +
+        literal(far_future) + " WHERE unique_slot = 0");
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {});
+    worker.start();
+    session().run("DELETE FROM jobs WHERE id = 10200");
+    ASSERT_TRUE(eventually([&] { return count("id = 20400") == 0; }));
+    EXPECT_EQ(count(), 20'398);
+    session().run("DELETE FROM jobs WHERE id < 10200");
+    EXPECT_TRUE(eventually([&] { return count("unique_slot = 1") == 0; }));
+}
+
+TEST_P(UniqueKeys, a_deferred_job_is_the_existing_one_before_a_worker_has_promoted_it) {
+    add_pair();
+    session().run("DELETE FROM jobs WHERE id = 1; UPDATE jobs SET id = 100");
+    EXPECT_EQ(push("c"), (PushResult{100, duplicate}));
+    EXPECT_EQ(push_on(*database().connect(), "c", OnConflict::keep), (PushResult{100, duplicate}));
+}
+
+TEST_P(UniqueKeys, another_unique_index_is_still_an_error) {
+    session().run("CREATE UNIQUE INDEX one_priority ON jobs (priority)");
+    publisher->push("plain");
+    EXPECT_EQ(error_of([&] { push("a"); }).value().cause(), ErrorCause::duplicate);
 }
 
 TEST_P(UniqueKeys, what_cannot_work_is_refused) {
@@ -370,15 +550,15 @@ TEST_P(UniqueKeys, what_cannot_work_is_refused) {
     for (const auto& key : Texts{"", "\xff", std::string(256, 'k')})
         EXPECT_EQ(code([&] { publisher->push_unique(key, "x"); }), invalid);
     EXPECT_EQ(code([&] { publisher->push_unique("k", "x", {OnConflict::replace, 1s}); }), invalid);
-    Publisher<std::string> undelayed(*pushing, jobs({.retry_after = false}), "q");
-    EXPECT_EQ(code([&] { undelayed.push_unique("k", "x", {OnConflict::follow}); }), invalid);
-    if (sqlite()) {
-        session().run("CREATE TABLE reusing (id INTEGER PRIMARY KEY, payload TEXT)");
-        Publisher<std::string> reusing(
-            *pushing, table("reusing").id("id", generated).payload("payload"));
-        EXPECT_EQ(code([&] { reusing.push_unique("k", "x"); }), invalid);
-    }
-    session().run("DROP TABLE rowq_unique_keys");
+    Broker worker = broker();
+    worker.subscribe(QueueTest::jobs(), "q", [](const std::string&) {});
+    EXPECT_NE(
+        start_error(worker).value().text().find("omits the table's unique keys"),
+        std::string::npos);
+    session().run("DROP INDEX jobs_unique_key" + of("", "", " ON jobs"));
+    const auto hint = error_of([&] { push("a"); }).value().text();
+    session().run(hint.substr(hint.find("CREATE UNIQUE INDEX")));
+    session().run("DROP TABLE rowq_requests");
     const auto error = error_of([&] { push("a"); });
     EXPECT_NE(error.value().text().find("rowq migrate"), std::string::npos);
     EXPECT_EQ(count(), 0);
@@ -390,19 +570,10 @@ TEST_P(UniqueKeys, a_description_that_hides_a_state_is_refused) {
         const auto error = error_of([&] { other.push_unique("key", "x"); });
         return error && error->code() == ErrorCode::invalid_config ? error->text() : "";
     };
-    const auto unleased = describe(ClaimStrategy::row_lock);
+    const auto unleased = describe(ClaimStrategy::row_lock).unique_key("unique_key");
     EXPECT_NE(refusal(unleased).find("locked_until"), std::string::npos);
     register_table(*pushing, describe(ClaimStrategy::advisory));
     EXPECT_NE(refusal(unleased).find("registered"), std::string::npos);
-    unregister_table(*pushing, "jobs");
-    const auto time = of("timestamptz", "TEXT", "datetime(6)");
-    session().run("ALTER TABLE jobs ADD failed_at " + time);
-    EXPECT_NE(refusal(jobs()).find("failed_at"), std::string::npos);
-    session().run("ALTER TABLE jobs ADD processed_at " + time);
-    EXPECT_NE(refusal(jobs().failed_at("failed_at")).find("processed_at"), std::string::npos);
-    EXPECT_EQ(count(), 0);
-    refusal(jobs({.processed_at = true}).failed_at("failed_at"));
-    EXPECT_EQ(count(), 1);
 }
 
 TEST_P(UniqueKeys, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
@@ -418,7 +589,7 @@ TEST_P(UniqueKeys, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
     concurrently(3, [&](std::size_t i) {
         if (i > 0) {
             ++begun;
-            EXPECT_EQ(push("c").outcome, duplicate);
+            EXPECT_EQ(push("c", OnConflict::follow).outcome, duplicate);
             return;
         }
         EXPECT_TRUE(eventually([&] { return begun == 2; }));
@@ -429,42 +600,15 @@ TEST_P(UniqueKeys, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
     EXPECT_EQ(payloads(), Texts{"d"});
 }
 
-TEST_P(UniqueKeys, a_follower_is_held_in_relaxed_order_but_not_in_strict_order) {
-    const auto in_half_a_minute = instant_from_now(database(), 30);
-    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict}) {
-        session().run("DELETE FROM jobs");
-        publisher.emplace(*pushing, jobs().fifo(order), "q");
-        push("a");
-        session().run("UPDATE jobs SET locked_until = " + in_half_a_minute);
-        const auto follower = push("b", OnConflict::replace);
-        EXPECT_EQ(follower.outcome, queued_behind);
-        EXPECT_EQ(
-            session().number("SELECT count(*) FROM rowq_unique_keys WHERE held_until_us > 0"),
-            order == FifoOrder::relaxed ? 1 : 0);
-    }
-}
-
-TEST_P(UniqueKeys, a_locked_follower_does_not_get_a_follower) {
-    if (sqlite()) GTEST_SKIP() << "there are no row locks";
-    push("a");
-    session().run("UPDATE jobs SET locked_until = retry_after");
-    const auto follower = publisher->push_unique(
-        "key", "b", {.on_conflict = OnConflict::replace, .push = {.delay = 24h}});
-    const auto other = database().connect();
-    other->run("BEGIN; SELECT id FROM jobs WHERE id = " + to_string(follower.id) + " FOR UPDATE");
-    const auto error = error_of([&] { push("c", OnConflict::replace); });
-    EXPECT_EQ(error.value().cause(), ErrorCause::conflict);
-    other->run("COMMIT");
-    EXPECT_EQ(push("d", OnConflict::replace).outcome, replaced);
-    EXPECT_EQ(payloads(), (Texts{"a", "d"}));
-}
-
 TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
     session().run(
         "CREATE TABLE events (id " + of("bytea", "BLOB", "binary(16)") +
-        " PRIMARY KEY, due bigint NOT NULL, payload json)");
-    const auto events =
-        table("events").id("id", binary_uuid).retry_after(epoch_seconds("due")).payload("payload");
+        " PRIMARY KEY, due bigint NOT NULL, payload json, unique_slot bigint, k varchar(99), UNIQUE (unique_slot, k))");
+    const auto events = table("events")
+                            .id("id", binary_uuid)
+                            .retry_after(epoch_seconds("due"))
+                            .payload("payload")
+                            .unique_key("k");
     Publisher<std::string> outbox(*pushing, events);
     const auto first = outbox.push_unique("key", "[1]");
     EXPECT_EQ(outbox.push_unique("key", "[2]"), (PushResult{first.id, duplicate}));
@@ -488,13 +632,22 @@ TEST_P(UniqueKeysOnPostgres, the_date_style_of_the_connection_does_not_matter) {
     EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
 }
 
-TEST_P(UniqueKeysOnPostgres, a_key_that_was_deleted_after_the_snapshot_is_a_conflict) {
-    const auto own = database().connect();
-    push("a");
-    begin(*own, "REPEATABLE READ");
-    session().run("DELETE FROM jobs; DELETE FROM rowq_unique_keys");
-    const auto error = error_of([&] { push_on(*own, "b", OnConflict::keep); });
-    EXPECT_EQ(error.value().cause(), ErrorCause::conflict);
+TEST_P(UniqueKeysOnPostgres, work_on_a_table_that_is_partitioned_by_queue) {
+    session().run(
+        "CREATE TABLE parts (id bigserial, queue text, payload text, unique_key text, unique_slot bigint,"
+        " UNIQUE (unique_slot, unique_key, queue)) PARTITION BY LIST (queue);"
+        "CREATE TABLE part PARTITION OF parts DEFAULT");
+    publisher.emplace(
+        *pushing,
+        table("parts")
+            .id("id", generated)
+            .queue("queue")
+            .payload("payload")
+            .unique_key("unique_key"),
+        "q");
+    EXPECT_EQ(push("a").outcome, inserted);
+    EXPECT_EQ(push("b").outcome, duplicate);
+    EXPECT_EQ(push("c", OnConflict::replace).outcome, replaced);
 }
 
 TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) {

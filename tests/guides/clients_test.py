@@ -2,7 +2,9 @@
 
 import json
 import os
+import re
 import sys
+from contextlib import closing
 from datetime import datetime, timedelta, timezone
 
 import support
@@ -16,6 +18,28 @@ class Clients:
         return support.run(
             interpreter, support.ROOT / "examples/clients" / program, EMAIL, check=check,
             env={**os.environ, "DATABASE_URL": self.urls["publisher"]})
+
+    def test_unique_jobs(self):
+        self.rowq("owner", "init", "--unique-keys")
+        blocks = support.code_blocks("other-languages.md", "sql")
+        statement = blocks[2 if isinstance(self, support.Mysql) else 1]
+        if isinstance(self, support.Server):
+            statement = re.sub(r":(\w+)", r"%(\1)s", statement)
+        cursor = self.enterContext(closing(self.connect(self.urls["worker"]))).cursor()
+
+        def push(payload):
+            cursor.execute(statement, {"queue": "default", "payload": payload, "key": EMAIL})
+            return cursor.rowcount
+
+        self.assertEqual([push("a"), push("b")], [1, 0])
+        self.assertEqual(self.rowq("worker", "push", "c", "--unique", EMAIL).stdout, "1 duplicate\n")
+        self.sql("UPDATE rowq_jobs SET locked_until = '2100-01-01 00:00:00.000000'")
+        self.rowq("owner", "cancel", "1", "--wait", "0s", check=False)
+        self.assertEqual([push("d"), push("e")], [1, 0])
+        self.sql("DELETE FROM rowq_jobs WHERE id = 1")
+        self.assertEqual(push("f"), 0)
+        self.assertEqual(self.rowq("worker", "work", "--exec", "cat", "--drain").stdout, "d")
+        self.assertEqual(push("g"), 1)
 
     def check(self, program):
         self.sql(support.code_blocks("other-languages.md", "sql")[0])

@@ -93,6 +93,17 @@ std::unique_ptr<TestDatabase> make_database(Server server) {
     throw std::runtime_error("no such server");
 }
 
+std::unique_ptr<Session> connect_through(
+    const TestDatabase& database, [[maybe_unused]] const std::string& url) {
+#if ROWQ_WITH_POSTGRES
+    if (database.postgres()) return connect_to_postgres(url);
+#endif
+#if ROWQ_WITH_MYSQL
+    if (database.server() != Server::sqlite) return connect_to_mysql(url);
+#endif
+    return database.connect();
+}
+
 std::string with_database(const std::string& url, const std::string& name) {
     const auto scheme = url.find("://");
     if (scheme == std::string::npos) throw std::runtime_error("not a server's connection URL");

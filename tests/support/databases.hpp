@@ -94,6 +94,10 @@ private:
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_database(Server server);
 
+// Opens a session through a relay's `url`. SQLite ignores it.
+[[nodiscard]] std::unique_ptr<Session> connect_through(
+    const TestDatabase& database, const std::string& url);
+
 // Replaces the database name in a connection URL.
 [[nodiscard]] std::string with_database(const std::string& url, const std::string& name);
 

@@ -62,6 +62,14 @@ void drop_claim_index(TestDatabase& database) {
     database.session().run(std::string("DROP INDEX jobs_claim") + database.of("", "", " ON jobs"));
 }
 
+void add_unique_keys(TestDatabase& database) {
+    database.session().run(
+        "ALTER TABLE jobs ADD unique_key " + database.of("text", "text", "varbinary(255)") +
+        "; ALTER TABLE jobs ADD unique_slot bigint;"
+        " CREATE UNIQUE INDEX jobs_unique_key ON jobs (unique_slot, unique_key, queue)" +
+        database.of(" WHERE unique_slot IS NOT NULL", " WHERE unique_slot IS NOT NULL", ""));
+}
+
 void require_account(TestDatabase& database) {
     database.session().run(database.of(
         "ALTER TABLE jobs ALTER account SET NOT NULL",

@@ -45,6 +45,9 @@ void create_table(
 void create_claim_index(TestDatabase& database, const std::string& name = "jobs");
 void drop_claim_index(TestDatabase& database);
 
+// Adds the columns and the index for Table::unique_key("unique_key").
+void add_unique_keys(TestDatabase& database);
+
 // Makes the account column NOT NULL.
 void require_account(TestDatabase& database);
 // Calls require_account() and adds the indexes for ordering jobs per account.

@@ -35,6 +35,8 @@ enum class Role : std::uint8_t {
     errors,
     created_at,
     bucket,
+    unique_key,
+    unique_slot,
     order_by,      // may be a column that has another role too
     header_column, // likewise; any number of columns may have this role
     data,

@@ -12,6 +12,7 @@
 #include "query/bind.hpp"
 #include "sql/explain.hpp"
 #include "sql/job_locks.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <rowq/error.hpp>
 
@@ -522,9 +523,6 @@ void FactGatherer::inspect_readable_table() {
         notes_.add(
             "Could not check for pauses and workers, because the control tables are missing or "
             "unreadable: run `rowq migrate`, or grant access to them.");
-    notes_.attempt("read the job's unique key", [&] {
-        facts_.unique_key = find_unique_key(target, facts_.id);
-    });
     locks_.inspect_table(facts_);
     if (state == JobState::due) locks_.inspect_job(target, facts_);
     if (facts_.strategy == ClaimStrategy::row_lock &&
@@ -569,6 +567,12 @@ void FactGatherer::read_row(const JobTables& tables) {
         .leased_until = table.time(Role::locked_until).decode(row.at(0, 3)),
         .lock_key = as_text(row.at(0, 4)),
         .partition_key = row.at(0, 5)};
+    if (!table.has(Role::unique_key)) return;
+    const auto select = sql::select_awaited_job(target.table_sql());
+    const auto awaited = fetch_unless_locked(target.database, select, {.id = facts_.id});
+    if (awaited.rows() == 0) return;
+    facts_.awaited_job = query::decode_id(select, awaited.at(0, 0));
+    facts_.awaited_key = as_text(awaited.at(0, 1));
 }
 
 void FactGatherer::look_for_invalid_id(const Target& target) {

@@ -3,7 +3,6 @@
 
 #include "admin/limits.hpp"
 #include "admin/live_state.hpp"
-#include "admin/unique_key_lookup.hpp"
 
 #include <rowq/fifo_order.hpp>
 
@@ -88,7 +87,8 @@ struct JobFacts {
     std::optional<Id> running_with_lock_key = {};
     std::optional<Id> running_with_partition_key = {};
     std::optional<FifoHead> fifo_head = {};
-    std::optional<JobKey> unique_key = {};
+    std::optional<std::string> awaited_key = {}; // the unique key of a deferred job
+    std::optional<Id> awaited_job = {};          // the job that holds it
     Count ahead = {};
     bool keys_take_turns = false; // `ahead` counts only the jobs with the same partition key
 };

@@ -389,16 +389,18 @@ bool ReasonList::add_excluded() {
 }
 
 void ReasonList::add_delay() {
+    if (const auto& holder = facts_.awaited_job; facts_.awaited_key)
+        reasons_.push_back(
+            {"deferred",
+             holder ? fmt::format(
+                          "The job waits until job {}, which has the same unique key, has ended.",
+                          rowq::to_string(*holder))
+                    : "The job's unique key is free, and a worker of its queue has yet to notice.",
+             holder ? fmt::format("Wait, or end that job with {}.", command("cancel", *holder))
+                    : "Wait.",
+             {{"unique_key", *facts_.awaited_key}},
+             holder});
     if (job().state != JobState::delayed) return;
-    if (const auto& key = facts_.unique_key; key && key->held_for)
-        return reasons_.push_back(
-            {"behind_twin",
-             fmt::format(
-                 "The job waits until job {}, which has the same unique key, has finished.",
-                 rowq::to_string(*key->held_for)),
-             fmt::format("Wait, or run it now with {}.", command("retry", facts_.id)),
-             {{"unique_key", key->key}},
-             key->held_for});
     const auto due = job().due_at.value_or(facts_.now);
     const auto when =
         fmt::format("in {}, at {}", rounded_duration(due - facts_.now), time_in_seconds(due));

@@ -7,6 +7,7 @@
 
 #include <rowq/error.hpp>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -55,21 +56,29 @@ private:
 
 Results MysqlUserSession::execute(
     std::string_view before, std::span<const Call> calls, std::string_view after) {
-    if (!changed_) command(apply_rowq_settings);
-    changed_ = true;
+    // Literals name their character set, but identifiers and bound values cannot.
+    const auto needs_settings = [](const Call& call) {
+        return needs_binding(call) ||
+               std::ranges::any_of(call.query->text(), [](char c) { return (c & 0x80) != 0; });
+    };
+    if (!changed_ && std::ranges::any_of(calls, needs_settings)) {
+        command(apply_rowq_settings);
+        changed_ = true;
+    }
+    const bool commits = before.empty() && !in_transaction();
     if (!before.empty()) command(before);
     Results results;
     std::string text;
     for (const Call& call : calls) {
         if (needs_binding(call)) {
             auto outcome = MysqlBoundStatements().run(connection_, call);
-            if (const auto* failure = std::get_if<MysqlFailure>(&outcome)) fail(*failure, false);
+            if (const auto* failure = std::get_if<MysqlFailure>(&outcome)) fail(*failure, commits);
             results.push_back(std::get<Result>(std::move(outcome)));
             continue;
         }
         text.clear();
         append_statement(text, call.query->text(), call.parameters);
-        results.push_back(send(text, false));
+        results.push_back(send(with_mysql_settings(text), commits));
     }
     if (!after.empty()) send(after, after == "COMMIT");
     return results;

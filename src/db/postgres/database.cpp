@@ -48,7 +48,7 @@ public:
     std::string name() const override { return shared_.url.name(); }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> wrap_connection(void* handle) override {
-        return wrap_postgres_connection(handle, shared_.dialect.get());
+        return wrap_postgres_connection(handle, shared_.dialect.get(), parameter_types_);
     }
     void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shared_.shutdown_timer.set(at);
@@ -62,6 +62,7 @@ private:
     PgShared shared_;
     PgLockMonitor lock_monitor_{shared_};
     std::optional<HostSelector> selector_; // declared last, because it uses the other members
+    PostgresParameterTypes parameter_types_;
 };
 
 void PostgresServerDatabase::select_hosts() {

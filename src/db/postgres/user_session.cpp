@@ -1,5 +1,5 @@
-// Runs rowq's statements on the application's PGconn. Each execute() takes two round trips,
-// regardless of the number of rows.
+// Runs rowq's statements on the application's PGconn. Each execute() takes one round trip, and a
+// second for a statement that the broker has not seen yet.
 #include "db/deadline.hpp"
 #include "db/drivers.hpp"
 #include "db/postgres/error.hpp"
@@ -67,28 +67,24 @@ void round_trip(PgPipeline& pipeline, bool commits, const OnResult& on_result) {
 
 class PostgresUserSession final : public UserSession {
 public:
-    PostgresUserSession(PGconn* connection, const PostgresDialect* dialect) noexcept
-        : connection_(connection), dialect_(dialect) {}
+    PostgresUserSession(
+        PGconn* connection, const PostgresDialect* dialect, PostgresParameterTypes& types) noexcept
+        : connection_(connection), dialect_(dialect), types_(types) {}
 
     [[nodiscard]] bool in_transaction() const noexcept override {
         return PQtransactionStatus(connection_) != PQTRANS_IDLE;
     }
 
 private:
-    // A query and its parameter types. Consecutive calls of the same query share one entry.
-    struct Described {
-        const Query* query;
-        std::string text; // after any rewriting by the dialect
-        PgStatement statement;
-    };
-
     Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) override;
     void command(std::string_view text) override;
+    [[nodiscard]] bool is_atomic(std::span<const Call>) const override { return false; }
     void set_up(PgPipeline& pipeline);
 
     PGconn* connection_;
     const PostgresDialect* dialect_;
+    PostgresParameterTypes& types_;
     std::vector<std::string>
         restore_settings_; // statements that restore the application's settings
 };
@@ -108,47 +104,59 @@ void PostgresUserSession::set_up(PgPipeline& pipeline) {
 }
 
 Results PostgresUserSession::execute(
-    std::string_view before, std::span<const Call> calls, std::string_view after) {
+    std::string_view before, std::span<const Call> calls, std::string_view after) try {
     const ScopedPipelineMode mode(connection_);
     PgPipeline pipeline(connection_);
     if (!before.empty()) {
         pipeline.execute(std::string(before).c_str());
         set_up(pipeline);
     }
-    const std::size_t first = pipeline.steps();
-    std::vector<Described> known;
+    const auto prepare = [&](const Query& query) {
+        pipeline.prepare(
+            "", dialect_ != nullptr ? dialect_->statement(query.text()) : query.text());
+    };
+    std::map<const Query*, PgStatement> statements;
+    std::map<std::size_t, const Query*> described; // by the step of the description
     for (const Call& call : calls) {
-        if (!known.empty() && known.back().query == call.query) continue;
-        const auto& text = call.query->text();
-        known.push_back({call.query, dialect_ != nullptr ? dialect_->statement(text) : text, {}});
-        pipeline.prepare("", known.back().text);
+        const auto [entry, is_new] = statements.try_emplace(call.query);
+        if (!is_new) continue;
+        const std::lock_guard lock(types_.mutex);
+        if (const auto known = types_.by_statement.find(call.query->text());
+            known != types_.by_statement.end()) {
+            entry->second.parameters = known->second;
+            continue;
+        }
+        prepare(*call.query);
+        described[pipeline.steps()] = call.query;
         pipeline.describe("");
     }
-    round_trip(pipeline, false, [&](std::size_t step, const PgResult& response) {
-        if (step < first || (step - first) % 2 == 0) return;
-        known[(step - first) / 2].statement.parameters = parameter_types(*response);
-    });
+    const auto flush = [&] {
+        round_trip(pipeline, false, [&](std::size_t step, const PgResult& response) {
+            if (!described.contains(step)) return;
+            const std::lock_guard lock(types_.mutex);
+            types_.by_statement[described[step]->text()] = statements[described[step]].parameters =
+                parameter_types(*response);
+        });
+        pipeline = PgPipeline(connection_);
+    };
+    if (!described.empty()) flush();
 
-    // Encode all parameters first, so that an invalid one cannot leave the pipeline half sent.
+    // Encode all parameters first, so that an invalid one cannot leave the inserts half sent.
     PgParameters parameters;
-    auto query = known.begin();
-    for (const Call& call : calls) {
-        if (call.query != query->query) ++query;
-        parameters.add(call.parameters, query->statement.parameters);
+    try {
+        for (const Call& call : calls)
+            parameters.add(call.parameters, statements[call.query].parameters);
+    } catch (const Error&) {
+        if (pipeline.steps() > 0) flush();
+        throw;
     }
-
-    pipeline = PgPipeline(connection_);
     Results results;
     std::vector<std::size_t> steps; // the position of each call in the pipeline
-    query = known.begin();
     for (std::size_t i = 0, sent = 0; i < calls.size(); ++i) {
-        if (i == 0 || calls[i].query != query->query) {
-            if (i > 0) ++query;
-            pipeline.prepare("", query->text);
-        }
+        if (i == 0 || calls[i].query != calls[i - 1].query) prepare(*calls[i].query);
         results.push_back({});
         steps.push_back(pipeline.steps());
-        pipeline.execute_prepared(query->statement, parameters.from(sent));
+        pipeline.execute_prepared(statements[calls[i].query], parameters.from(sent));
         sent += calls[i].parameters.size();
     }
     if (!after.empty()) {
@@ -162,6 +170,10 @@ Results PostgresUserSession::execute(
             read_result(response.get(), results[next++]);
     });
     return results;
+} catch (const Error&) {
+    const std::lock_guard lock(types_.mutex);
+    types_.by_statement.clear(); // a column's type may have changed
+    throw;
 }
 
 void PostgresUserSession::command(std::string_view text) {
@@ -174,7 +186,7 @@ void PostgresUserSession::command(std::string_view text) {
 } // namespace
 
 std::unique_ptr<UserSession> wrap_postgres_connection(
-    void* handle, const PostgresDialect* dialect) {
+    void* handle, const PostgresDialect* dialect, PostgresParameterTypes& types) {
     auto* const connection = static_cast<PGconn*>(handle);
     if (PQstatus(connection) != CONNECTION_OK) reject_user_connection("it is not connected");
     if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF)
@@ -185,7 +197,7 @@ std::unique_ptr<UserSession> wrap_postgres_connection(
     case PQTRANS_INERROR: reject_user_connection("its transaction is aborted; roll it back first");
     default: reject_user_connection("it has unread results; read them first");
     }
-    return std::make_unique<PostgresUserSession>(connection, dialect);
+    return std::make_unique<PostgresUserSession>(connection, dialect, types);
 }
 
 } // namespace rowq::detail::db

@@ -44,7 +44,7 @@ std::vector<std::string> privileges_on_queue(
     };
     for (const Role role :
          {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at, Role::status,
-          Role::locked_by, Role::failed_at, Role::last_error, Role::errors})
+          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::unique_slot})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
     if (!updates) needed.add("UPDATE"); // required to lock rows

@@ -43,6 +43,7 @@ protected:
         ::setenv(mariadb ? "ROWQ_TEST_MARIADB" : "ROWQ_TEST_MYSQL", first.c_str(), 1);
         database = make_database(mariadb ? Server::mariadb : Server::mysql);
         create_table(*database);
+        add_unique_keys(*database);
         auto& session = database->session();
         const auto name = session.one("SELECT DATABASE()");
         session.run(
@@ -101,7 +102,8 @@ protected:
         return ++runs[payload];
     }
 
-    const rowq::Table<void> jobs = describe(ClaimStrategy::lease, {.processed_at = true});
+    const rowq::Table<void> jobs =
+        describe(ClaimStrategy::lease, {.processed_at = true}).unique_key("unique_key");
     std::unique_ptr<TestDatabase> database;
     std::shared_ptr<Recorder> recorder = std::make_shared<Recorder>();
     std::vector<std::string> urls;
@@ -182,7 +184,7 @@ TEST_F(OnAllNodes, a_unique_key_gets_one_job) {
     }
 }
 
-// Each node replaces its own key while workers on all nodes claim the twins.
+// Each node replaces its own key while workers on all nodes claim the existing jobs.
 TEST_F(OnAllNodes, a_replaced_job_never_runs) {
     start_workers([&](const std::string& payload) { EXPECT_EQ(record(payload), 1); });
     std::vector<std::set<std::string>> survivors(nodes);

@@ -101,7 +101,7 @@ bool is_initialized(
     return registered ==
                control::registration_of(control::with_registered_key(table, registered)) &&
            sql::index_advice(dialect, table, catalog).empty() &&
-           (!options.unique_keys || sql::has_unique_index({dialect, table, catalog}));
+           (!options.unique_keys || sql::find_unique_index({dialect, table, catalog}) != nullptr);
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is

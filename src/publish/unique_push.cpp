@@ -80,7 +80,7 @@ private:
     Inserts& inserts_;
     std::span<const std::string> keys_;
     const UniqueOptions& options_;
-    const sql::TableSql t_{inserts_.t.dialect, table_.table};
+    const sql::TableSql t_{inserts_.t.dialect, table_.table, table_.catalog};
     const std::string& queue_ = inserts_.settings.front().queue;
     const bool keeps_ = options_.on_conflict == OnConflict::keep;
     const bool has_window_ = options_.window.count() > 0;
@@ -123,11 +123,10 @@ std::vector<PushResult> UniquePush::execute() {
 // REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_slot().
 std::optional<PushResult> UniquePush::try_single_insert() {
     if (keys_.size() > 1 || !keeps_ || has_window_ || (is_mysql_ && asks_broker_)) return {};
-    const std::array<std::string_view, 1> key{keys_.front()};
-    const auto select = sql::select_existing_jobs(t_, table_.control, key);
-    const auto find = query::bind(select, {.queue = queue_});
+    auto find = query::bind(table_.find_one, {.queue = queue_});
+    find.parameters[0] = keys_.front();
     std::size_t next = 0;
-    auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, key[0]}});
+    auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, keys_.front()}});
     if (!is_mysql_) chunk.calls.push_back(find);
     db::Results results;
     Jobs jobs;
@@ -227,7 +226,8 @@ UniquePush::Jobs UniquePush::find_existing(db::Transaction& in, bool is_first) c
         };
         // At SERIALIZABLE, MySQL locks what it reads, so the first round spares running jobs.
         if (asks_broker_ && !(is_first && keeps_)) read(false, is_first && is_mysql_, callers);
-        read(asks_broker_, false, jobs);
+        // Where an insert skips conflicts, it finds the jobs in slot 0 more cheaply.
+        read(asks_broker_, is_first && keeps_ && !is_mysql_ && !asks_broker_, jobs);
     }
     std::set<Id> committed;
     for (const auto& job : jobs) committed.insert(job.id);
@@ -244,6 +244,7 @@ void UniquePush::decode(const db::Result& rows, Jobs& jobs) const {
         const auto is = [&](std::size_t column) { return as_bool(rows.at(i, column)) == true; };
         auto id = query::decode_id(inserts_.id_format, rows.at(i, 0));
         auto key = as_text(rows.at(i, 1)).value_or("");
+        if (key.empty()) continue; // matches the padding of the list
         if (!id || (key != keys_.front() && !entries_.contains(key)))
             throw Error(
                 ErrorCode::schema,
@@ -439,7 +440,13 @@ UniqueTable UniqueTable::open(db::Kind kind, const Table& table, const Read& rea
             ErrorCode::invalid_config,
             "the description omits the table's column locked_until, so a unique push would take a "
             "running job for a waiting one: describe the table as its workers do");
-    return {std::move(described), control, sql::UniqueJobSql(t), sql::UniqueWindowSql(control)};
+    return {
+        std::move(described),
+        control,
+        sql::UniqueJobSql(t),
+        sql::UniqueWindowSql(control),
+        catalog,
+        sql::select_existing_jobs(t, control, std::array<std::string_view, 1>{})};
 }
 
 std::vector<PushResult> push_with_keys(

@@ -16,6 +16,9 @@ struct UniqueTable {
     sql::ControlSql control;
     sql::UniqueJobSql jobs;
     sql::UniqueWindowSql windows;
+    sql::Catalog catalog;
+    sql::Statement
+        find_one; // sql::select_existing_jobs() for one key, which is its first parameter
 };
 
 // Where a push writes.

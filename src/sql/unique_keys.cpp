@@ -27,11 +27,22 @@ std::string key_queue_of_row(const TableSql& t) {
     return column == nullptr ? "''" : t.name + "." + t.dialect.quote(*column);
 }
 
+// The clauses that look a key up in the slots `first` and `last`. If its statistics date from an empty
+// table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the slot.
+Sql where_in_slots(const TableSql& t, int first, int last, const Sql& condition) {
+    const bool sorts = &t.dialect == &postgres_dialect();
+    const auto slots = first == last && !sorts ? fmt::format(" = {}", first)
+                                               : fmt::format(" IN ({}, {})", first, last);
+    return where({slot_of(t) + slots, condition}) +
+           (sorts ? " ORDER BY " + slot_of(t) + " LIMIT 2" : "");
+}
+
 // The id of the job that holds the key of the outer row and meets `condition`, or NULL.
 Sql key_holder(const TableSql& t, const Sql& condition = {}) {
     const Sql same_key = t.equals(Role::unique_key, t.name + "." + t.column(Role::unique_key));
     return "(SELECT " + t.id + " FROM " + t.name + " AS rowq_holder" +
-           where({slot_of(t) + " = 0", same_key, in_key_queue(t, key_queue_of_row(t)), condition}) +
+           where_in_slots(
+               t, 0, 0, conjunction({same_key, in_key_queue(t, key_queue_of_row(t)), condition})) +
            ")";
 }
 
@@ -100,9 +111,11 @@ IndexParts unique_index(const TableSql& t) {
     return {"_unique_key", "(" + joined(names, ", ") + ")", names.front() + " IS NOT NULL"};
 }
 
-bool has_unique_index(const TableSql& t) {
-    const auto columns = unique_index_columns(t.table);
-    return std::ranges::count(t.catalog.indexes, columns, &CatalogIndex::columns) > 0;
+const CatalogIndex* find_unique_index(const TableSql& t) {
+    const auto& all = t.catalog.indexes;
+    const auto found =
+        std::ranges::find(all, unique_index_columns(t.table), &CatalogIndex::columns);
+    return found == all.end() ? nullptr : &*found;
 }
 
 std::vector<std::string> unique_key_ddl(const TableSql& t) {
@@ -112,7 +125,8 @@ std::vector<std::string> unique_key_ddl(const TableSql& t) {
             statements.push_back("ALTER TABLE " + t.name + " ADD " + column);
     }
     auto index = t.dialect.index_ddl(t.table, unique_index(t));
-    if (!has_unique_index(t)) statements.push_back(index.insert(index.find("INDEX"), "UNIQUE "));
+    if (find_unique_index(t) == nullptr)
+        statements.push_back(index.insert(index.find("INDEX"), "UNIQUE "));
     return statements;
 }
 
@@ -134,31 +148,39 @@ Sql redriven_slot(const TableSql& t, bool moves) {
 }
 
 Sql last_slot(const TableSql& t) {
-    return "(SELECT count(*) FROM " + t.name + " AS rowq_deferred" +
-           where(
-               {slot_of(t) + " = 1", t.equals(Role::unique_key, {Parameter::data, false}),
-                in_key_queue(t, {Parameter::queue, false})}) +
-           ")";
+    const Sql key = conjunction(
+        {t.equals(Role::unique_key, {Parameter::data, false}),
+         in_key_queue(t, {Parameter::queue, false})});
+    return "COALESCE((SELECT 1 FROM " + t.name + " AS rowq_deferred" +
+           where_in_slots(t, 1, 1, key) + "), 0)";
 }
 
-// Repeats the last key up to a power of two, which keeps the number of distinct statements small.
+// Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
 Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
     bool only_deferred) {
-    std::vector<Sql> list;
+    Sql list;
     for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i)
-        list.push_back(Sql::value(std::string(keys[std::min(i, keys.size() - 1)])));
+        list << (i == 0 ? "" : ", ") << Sql::value(std::string(i < keys.size() ? keys[i] : ""));
     const Sql cancelled =
         t.dialect.exact_text(t.as_text(t.readable(t.table.column(Role::id)))) + " IN (SELECT " +
         t.dialect.exact_text("job_id") + " FROM " + control.qualified(requests_table) +
         " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
     const auto key = t.column(Role::unique_key);
+    const auto select = [&](const Sql& matches) {
+        return "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) +
+               "), " + has_ended(t) + " OR " + cancelled + " FROM " +
+               t.hinted(find_unique_index(t)) +
+               where_in_slots(
+                   t, only_deferred ? 1 : 0, 1,
+                   conjunction({key + matches, in_key_queue(t, Parameter::queue)}));
+    };
+    if (&t.dialect != &postgres_dialect() || keys.size() == 1)
+        return t.statement(select(" IN (" + list + ")"));
+    // PostgreSQL may apply a list only as a filter on all jobs in the slots.
     return t.statement(
-        "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) + "), " +
-        has_ended(t) + " OR " + cancelled + " FROM " + t.name +
-        where(
-            {slot_of(t) + (only_deferred ? " = 1" : " IN (0, 1)"),
-             key + " IN (" + separated(list, ", ") + ")", in_key_queue(t, Parameter::queue)}));
+        "SELECT rowq_job.* FROM unnest(ARRAY[" + list +
+        "]) AS rowq_keys(rowq_key) CROSS JOIN LATERAL (" + select(" = rowq_key") + ") AS rowq_job");
 }
 
 Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked) {

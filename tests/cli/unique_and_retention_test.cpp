@@ -15,7 +15,9 @@ TEST_P(UniqueCommand, reports_each_outcome) {
     ASSERT_EQ(run("rowq init --unique-keys && rowq init --unique-keys && rowq init").status, 0);
     EXPECT_EQ(session().one("SELECT claim FROM rowq_tables"), "lease+unique-keys");
     EXPECT_EQ(run("rowq push a --unique k --unique-window 1d").out, "1 inserted\n");
-    EXPECT_EQ(run("rowq push b --unique k --json").out, "{\"id\":1,\"outcome\":\"duplicate\"}\n");
+    EXPECT_EQ(
+        run("rowq push b --unique k --unique-window 1d --json").out,
+        "{\"id\":1,\"outcome\":\"duplicate\"}\n");
     EXPECT_EQ(
         run(R"(printf 'k\tc\td\nl\te\nl\tf\n' | rowq push --unique-lines --on-conflict replace)")
             .out,

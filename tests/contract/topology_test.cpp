@@ -147,7 +147,7 @@ TEST_P(SeveralWriters, refuse_changes_that_must_see_a_workers_lock) {
     EXPECT_EQ(bool(push(OnConflict::replace)), !lease());
 
     const Id id = publisher.push("other");
-    const auto error = error_of([&] { Admin(client, jobs()).cancel(id); });
+    const auto error = error_of([&] { Admin(client, jobs().unique_key("unique_key")).cancel(id); });
     EXPECT_TRUE(lease() ? !error : refuses(error, "Galera"));
     EXPECT_EQ(count(), lease() ? 1 : 2);
 }

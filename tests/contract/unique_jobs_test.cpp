@@ -650,6 +650,25 @@ TEST_P(UniqueKeysOnPostgres, work_on_a_table_that_is_partitioned_by_queue) {
     EXPECT_EQ(push("c", OnConflict::replace).outcome, replaced);
 }
 
+TEST_P(UniqueKeysOnPostgres, pushes_do_not_scan_the_backlog_with_statistics_of_an_empty_table) {
+    session().run(
+        "ALTER TABLE jobs SET (autovacuum_enabled = false); CREATE INDEX ON jobs (queue, id)");
+    session().run("VACUUM ANALYZE jobs");
+    for (int i = 0; i < 100; ++i) {
+        const auto n = std::to_string(i);
+        publisher->push_unique(n, "x");
+        publisher->push_many_unique(
+            {{n + "a", "x"}, {n + "b", "x"}, {n, "x"}}, {OnConflict::follow});
+    }
+    pushing.reset(); // a session reports its statistics when it ends
+    const auto total = [&](const std::string& counter) {
+        return session().number(
+            "SELECT " + counter + " FROM pg_stat_user_tables WHERE relname = 'jobs'");
+    };
+    ASSERT_TRUE(eventually([&] { return total("n_tup_ins") == 300; }));
+    EXPECT_LT(total("idx_tup_fetch + seq_tup_read"), 1'000);
+}
+
 TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) {
     const auto rival = database().connect();
     begin(*rival, "READ COMMITTED");

@@ -2,8 +2,9 @@
 
 #include "base/value_conversions.hpp"
 #include "control/shared_state.hpp"
-#include "notify/notifier.hpp"
 #include "sql/unique_keys.hpp"
+
+#include <rowq/broker.hpp>
 
 #include <algorithm>
 #include <array>

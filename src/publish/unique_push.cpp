@@ -218,7 +218,8 @@ UniquePush::Jobs UniquePush::find_existing(db::Transaction& in, bool is_first) c
     for (std::size_t i = 0; i < keys.size(); i += keys_per_read) {
         const auto some = std::span(keys).subspan(i, std::min(keys_per_read, keys.size() - i));
         const auto read = [&](bool by_broker, bool only_deferred, Jobs& found) {
-            const auto select = sql::select_existing_jobs(t_, table_.control, some, only_deferred);
+            const auto select = sql::select_existing_jobs(
+                t_, table_.control, some, only_deferred, asks_broker_ && !by_broker);
             const std::array find{query::bind(select, {.queue = queue_})};
             decode(
                 (by_broker ? database_.read(find, {.grows_pool = true}) : in.run(find)).front(),

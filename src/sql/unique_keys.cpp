@@ -33,8 +33,7 @@ Sql where_in_slots(const TableSql& t, int first, int last, const Sql& condition)
     const bool sorts = &t.dialect == &postgres_dialect();
     const auto slots = first == last && !sorts ? fmt::format(" = {}", first)
                                                : fmt::format(" IN ({}, {})", first, last);
-    return where({slot_of(t) + slots, condition}) +
-           (sorts ? " ORDER BY " + slot_of(t) + " LIMIT 2" : "");
+    return where({slot_of(t) + slots, condition}) + (sorts ? " ORDER BY " + slot_of(t) : "");
 }
 
 // The id of the job that holds the key of the outer row and meets `condition`, or NULL.
@@ -152,35 +151,43 @@ Sql last_slot(const TableSql& t) {
         {t.equals(Role::unique_key, {Parameter::data, false}),
          in_key_queue(t, {Parameter::queue, false})});
     return "COALESCE((SELECT 1 FROM " + t.name + " AS rowq_deferred" +
-           where_in_slots(t, 1, 1, key) + "), 0)";
+           where_in_slots(t, 1, 1, key) + " LIMIT 1), 0)";
 }
 
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
 Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
-    bool only_deferred) {
-    Sql list;
-    for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i)
-        list << (i == 0 ? "" : ", ") << Sql::value(std::string(i < keys.size() ? keys[i] : ""));
+    bool only_deferred, bool in_old_snapshot) {
+    // An old snapshot may show a deleted job beside the transaction's own in the same slot. InnoDB
+    // would end an exact lookup at the first, so it gets a range that holds only this key.
+    const bool as_ranges = in_old_snapshot && !t.dialect.returns_rows();
+    const auto key = t.column(Role::unique_key);
+    std::vector<Sql> list;
+    for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i) {
+        const Sql value = Sql::value(std::string(i < keys.size() ? keys[i] : ""));
+        list.push_back(
+            as_ranges ? key + " BETWEEN " + value + " AND CONCAT(" + value + ", CHAR(0))" : value);
+    }
     const Sql cancelled =
         t.dialect.exact_text(t.as_text(t.readable(t.table.column(Role::id)))) + " IN (SELECT " +
         t.dialect.exact_text("job_id") + " FROM " + control.qualified(requests_table) +
         " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
-    const auto key = t.column(Role::unique_key);
     const auto select = [&](const Sql& matches) {
         return "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) +
                "), " + has_ended(t) + " OR " + cancelled + " FROM " +
                t.hinted(find_unique_index(t)) +
                where_in_slots(
                    t, only_deferred ? 1 : 0, 1,
-                   conjunction({key + matches, in_key_queue(t, Parameter::queue)}));
+                   conjunction({matches, in_key_queue(t, Parameter::queue)}));
     };
+    if (as_ranges) return t.statement(select("(" + separated(list, " OR ") + ")"));
     if (&t.dialect != &postgres_dialect() || keys.size() == 1)
-        return t.statement(select(" IN (" + list + ")"));
+        return t.statement(select(key + " IN (" + separated(list, ", ") + ")"));
     // PostgreSQL may apply a list only as a filter on all jobs in the slots.
     return t.statement(
-        "SELECT rowq_job.* FROM unnest(ARRAY[" + list +
-        "]) AS rowq_keys(rowq_key) CROSS JOIN LATERAL (" + select(" = rowq_key") + ") AS rowq_job");
+        "SELECT rowq_job.* FROM unnest(ARRAY[" + separated(list, ", ") +
+        "]) AS rowq_keys(rowq_key) CROSS JOIN LATERAL (" + select(key + " = rowq_key") +
+        ") AS rowq_job");
 }
 
 Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked) {

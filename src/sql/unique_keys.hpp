@@ -38,7 +38,7 @@ inline constexpr std::size_t max_unique_key_bytes = 255;
 // job is leased, and whether it has ended or is being cancelled.
 [[nodiscard]] Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
-    bool only_deferred = false);
+    bool only_deferred = false, bool in_old_snapshot = false);
 // Locks and selects the job Parameter::id if it is unleased and still has Parameter::key and `slot`.
 [[nodiscard]] Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked);
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.

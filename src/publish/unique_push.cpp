@@ -312,7 +312,7 @@ void UniquePush::find_claimed(db::Transaction& in, Jobs& jobs, bool by_row_lock)
     const auto probe = [&](db::Transaction& by) {
         // With shared lock keys the guard tests only due jobs, and a worker's clock may be ahead.
         const auto found =
-            guard_->unclaimed(by, ids, inserts_.clock.now() + std::chrono::hours(24));
+            guard_->unclaimed(by, ids, inserts_.clock.now() + std::chrono::seconds(10));
         const std::set<Id> unclaimed(found.begin(), found.end());
         for (auto* job : holders) job->running = !unclaimed.contains(job->id);
         if (by_row_lock) {

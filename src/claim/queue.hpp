@@ -106,6 +106,11 @@ struct Queue {
 
     [[nodiscard]] db::Limits limits() const { return {.isolation = table.isolation()}; }
 
+    // The name of a job's FIFO group.
+    [[nodiscard]] const std::string& group_of(const Content& job) const {
+        return table.ordered_by_key() ? job.partition_key.value() : job.queue;
+    }
+
     // The subscription's name in errors and logs.
     [[nodiscard]] const std::string& subscription() const noexcept {
         return name.empty() ? table.name() : name;

@@ -58,7 +58,7 @@ void QueueInspector::job_died(const Content& job) noexcept try {
     std::unique_lock lock(mutex_);
     reported_heads_.insert(job.id);
     lock.unlock();
-    warn_blocked(job.id, job.partition_key.value_or(job.queue));
+    warn_blocked(job.id, queue_.group_of(job));
 } catch (const std::bad_alloc&) {
     return;
 }

@@ -260,7 +260,7 @@ struct WrongOptions {
 
 TEST_P(Startup, options_that_cannot_work_are_refused_with_their_reason) {
     const std::vector<WrongOptions> wrong{
-        {"max_attempts", [](Subscription& s) { s.dead_letter("failed"); }},
+        {"max_in_flight", [](Subscription& s) { s.max_in_flight(0); }},
         {"dead_letter", [](Subscription& s) { s.max_attempts(3); }},
         {"at least 1", [](Subscription& s) { s.max_attempts(0).dead_letter("failed"); }},
         {"itself", [](Subscription& s) { s.max_attempts(3).dead_letter("q"); }},

@@ -118,8 +118,7 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
 std::size_t FileLockClaims::extend(
     FileLockClaim& head, const Scope& scope, std::size_t n, ClaimResult& claimed) {
     auto inputs = queue_.inputs(scope);
-    inputs.queue =
-        queue_.table.ordered_by_key() ? head.content.partition_key.value() : head.content.queue;
+    inputs.queue = queue_.group_of(head.content);
     inputs.limit = static_cast<std::int64_t>(n);
     const auto call = query::bind(queue_.plan.sequences->first_jobs, inputs);
     std::map<Id, db::FileLock> locks;

@@ -1,7 +1,7 @@
 // Resolves --db, --table, --queue and --route, using --config, the registration or the catalog.
 #include "table_lookup.hpp"
 
-#include "admin/checked_table.hpp"
+#include "admin/source.hpp"
 #include "base/sanitize_text.hpp"
 #include "config.hpp"
 #include "connection_options.hpp"

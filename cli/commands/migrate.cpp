@@ -1,6 +1,6 @@
 // rowq migrate: creates or upgrades the control tables, or prints their DDL.
 #include "commands/setup_options.hpp"
-#include "control/migrations.hpp"
+#include "control/schema.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

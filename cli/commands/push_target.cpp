@@ -1,6 +1,6 @@
 #include "commands/push_target.hpp"
 
-#include "admin/checked_table.hpp"
+#include "admin/source.hpp"
 #include "base/json_object.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"

@@ -1,26 +1,259 @@
-// Implements rowq::Admin, mostly by forwarding to the other files of this folder.
-#include "admin/bulk_actions.hpp"
-#include "admin/cancel.hpp"
+// Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
+#include "admin/bulk_change.hpp"
 #include "admin/doctor/doctor.hpp"
-#include "admin/error_groups.hpp"
 #include "admin/explain/explain.hpp"
 #include "admin/job_list.hpp"
-#include "admin/job_lookup.hpp"
+#include "admin/job_tables.hpp"
 #include "admin/limits.hpp"
-#include "admin/live_state.hpp"
 #include "admin/queue_stats.hpp"
 #include "admin/schedules.hpp"
 #include "admin/source.hpp"
+#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
+#include "control/job_canceller.hpp"
+#include "preflight/topology.hpp"
+#include "query/bind.hpp"
+#include "sql/settlement.hpp"
 
 #include <rowq/admin.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <initializer_list>
+#include <thread>
 #include <utility>
 
 namespace rowq::detail::admin { namespace {
+
+using Effect = sql::CancelEffect;
+
+// Returns the view of the table that has the job: the job table, unless only the dead-letter table
+// does. Leaves out the heartbeats, which lag behind the locks.
+sql::JobView view_with_job(const JobTables& tables, const Id& id, Effect effect) {
+    const auto has_job = [&](const sql::JobView& view) {
+        return !read_job_infos(tables, view, {.ids = {id}}, 0).empty();
+    };
+    const auto* view = &tables.views().front();
+    if (tables.views().size() > 1 && has_job(tables.views().back())) {
+        if (!has_job(*view))
+            view = &tables.views().back();
+        else if (effect == Effect::remove)
+            throw tables.invalid(
+                "the job table and the dead-letter table both have a job with this id: leave the "
+                "dead letter out to delete the first, or select the second by its state, dead");
+    }
+    return {view->t, view->dead_letter_queue, view->is_dead_letter_table};
+}
+
+// A request from an earlier call must not hit the job again after a redrive.
+void withdraw_requests(const JobTables& tables, const Id& id) {
+    if (std::ranges::count(tables.live().cancel_requests, id) == 0) return;
+    const Target& target = tables.target();
+    auto shared = require_shared_state(target.database, target.table, "cancelling a job");
+    for (const auto& request : shared.directives().requests) {
+        if (request.job == rowq::to_string(id)) shared.remove_request(request.id);
+    }
+}
+
+CancelResult request_and_wait(
+    const Target& target, const control::JobCanceller& canceller, Effect effect,
+    const control::JobCanceller::Attempt& job, std::chrono::milliseconds wait) {
+    using std::chrono::milliseconds, std::chrono::steady_clock;
+    constexpr milliseconds retry_interval{50};
+    auto shared = require_shared_state(
+        target.database, target.table, "stopping a job that is running or locked");
+    const control::CancelRequest request{
+        format_uuid(as_chars(generate_uuid())), rowq::to_string(job.id), effect, job.fingerprint};
+    shared.add_request(request);
+    const auto start = steady_clock::now();
+    for (;;) {
+        const auto waited = std::chrono::floor<milliseconds>(steady_clock::now() - start);
+        const auto result = canceller.complete(request, shared, target.now + waited);
+        if (result != CancelResult::requested || waited >= wait) return result;
+        std::this_thread::sleep_for(std::min(retry_interval, wait - waited));
+    }
+}
+
+// Whether a job that has ended was cancelled, as far as the table's columns can tell.
+bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& id) {
+    const auto jobs = read_job_infos(tables, view, {.ids = {id}}, 0);
+    if (jobs.empty()) return false;
+    const JobInfo& job = jobs.begin()->second;
+    if (!view.t.table.records_failures()) return job.state == JobState::dead;
+    return job.last_error == cancelled_message;
+}
+
+// Implements Admin::cancel() and Admin::remove().
+// Changes the job's row at once if no worker holds it. Otherwise stores a request, which makes the
+// workers interrupt and release the job and never start it again. Whoever then finds the row free,
+// this call or a worker, changes it and deletes the request.
+CancelResult cancel_job(
+    const JobTables& tables, const Id& given, bool deletes, std::chrono::milliseconds wait) {
+    const Target& target = tables.target();
+    const auto id = canonical_id(target, given);
+    if (!id) return CancelResult::not_found;
+    const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
+    const auto view = view_with_job(tables, *id, effect);
+    const control::JobCanceller canceller(
+        target.database, view, effect, target.database.lock_limits(default_lock_timeout));
+    const auto job = canceller.attempt(*id, 0, target.now);
+    if (job.result != CancelResult::requested) {
+        withdraw_requests(tables, job.result == CancelResult::not_found ? *id : job.id);
+        return job.result;
+    }
+
+    // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
+    const auto result = request_and_wait(target, canceller, effect, job, wait);
+    if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
+        return CancelResult::cancelled;
+    if (result != CancelResult::not_found) return result;
+    return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;
+}
+
+// Performs one action on many jobs: checks its arguments and chooses its statements.
+// `source` and `options` must outlive it.
+class BulkActions {
+public:
+    BulkActions(const Source& source, const JobFilter& filter, const BulkOptions& options)
+        : source_(source),
+          options_(options),
+          tables_(source.open()),
+          filter_{.state = filter.state},
+          inputs_{.now = tables_.target().now} {
+        if (options.limit && *options.limit < 0)
+            throw tables_.invalid("the limit must not be negative");
+        // An unset variable in a script must not select nearly every job.
+        if (!filter.state && filter.ids.empty() &&
+            (filter.error == "" || filter.queue == "" || filter.search == ""))
+            throw tables_.invalid("an empty error, queue or search needs a state or ids as well");
+        if (auto checked = tables_.checked(filter)) {
+            filter_ = std::move(*checked);
+            ids_ = std::exchange(filter_.ids, {});
+        }
+    }
+
+    std::int64_t retry_now() {
+        require_state("retried (a redrive revives dead ones)", {JobState::delayed});
+        filter_.state = JobState::delayed;
+        if (!tables_.target().table.has(Role::retry_after))
+            throw tables_.invalid("the table has no retry_after column, so no job is ever delayed");
+        return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
+    }
+
+    std::int64_t cancel() {
+        require_state("cancelled in bulk", {JobState::due, JobState::delayed});
+        const Target& target = tables_.target();
+        const auto failure = query::failure_record(
+            target.table, sql::failure_limits(target.table_sql()),
+            {.time = target.now, .message = cancelled_message});
+        inputs_.failure = failure.get();
+        return run([&](const sql::JobView& view) { return sql::cancel_statements(view, filter_); });
+    }
+
+    std::int64_t remove() {
+        if (filter_.state == JobState::running)
+            throw tables_.invalid("running jobs cannot be deleted in bulk: delete them one by one");
+        return run([&](const sql::JobView& view) { return sql::delete_statements(view, filter_); });
+    }
+
+    std::int64_t redrive(const std::optional<std::string>& to) try {
+        require_state("redriven", {JobState::dead});
+        filter_.state = JobState::dead;
+        require_dead_jobs();
+        const sql::JobView& home = tables_.views().front();
+        if (to && !home.t.has(Role::queue))
+            throw tables_.invalid("the table has no queue column: name no destination queue");
+        if (to && (to->empty() || *to == home.dead_letter_queue))
+            throw tables_.invalid(
+                "the destination must be a queue other than the dead-letter queue");
+        if (to) {
+            const auto problem = preflight::problem_with_destination(
+                tables_.target().database, home.t, home.dead_letter_queue, *to);
+            if (!problem.empty())
+                throw tables_.invalid(fmt::format(
+                    "\"{}\" cannot be the destination, because {}: name another queue", *to,
+                    problem));
+        }
+        if (!to && !home.dead_letter_queue.empty() && !home.t.has(Role::errors))
+            throw tables_.invalid(
+                "the table has no errors column that records where a dead letter came from: "
+                "name the destination queue");
+        inputs_.destination = to.value_or("");
+        const sql::RedriveRules rules{
+            .skips_cancelled = !filter_.error && ids_ && ids_->empty(),
+            .has_destination = to.has_value()};
+        return run([&](const sql::JobView& view) {
+            return sql::redrive_statements(view, filter_, home.t, rules);
+        });
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::duplicate) throw;
+        const Target& target = tables_.target();
+        const auto text = fmt::format(
+            "a job in {} has the same unique key as an existing row: change or delete one",
+            target.options.dead_letter.empty() ? target.table.name() : target.options.dead_letter);
+        throw Error(error.code(), text, error.details()).at(target.table.name(), "");
+    }
+
+    std::int64_t purge(std::chrono::milliseconds age) {
+        require_state("purged", {JobState::done, JobState::dead});
+        const JobState state = filter_.state.value_or(JobState::done);
+        filter_.state = state;
+        const Target& target = tables_.target();
+        if (state == JobState::dead)
+            require_dead_jobs();
+        else if (!target.table.keeps_done_jobs())
+            throw tables_.invalid(
+                "no processed_at or status is declared, and without one finished jobs are deleted at "
+                "once; if the column exists, declare it");
+        if (age.count() < 0) throw tables_.invalid("the age must not be negative");
+        std::optional<Timestamp> ended_by;
+        if (age.count() > 0) {
+            if (!sql::records_end_time(tables_.views().back(), state))
+                throw tables_.invalid(fmt::format(
+                    "no column tells a job's age; declare {}, locked_at or created_at, "
+                    "or pass an age of 0 to delete all {} jobs",
+                    state == JobState::dead ? "failed_at" : "processed_at",
+                    rowq::to_string(state)));
+            const auto since_1970 =
+                std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
+            ended_by = target.now - std::min(age, since_1970);
+        }
+        return run([&](const sql::JobView& view) {
+            return sql::delete_statements(view, filter_, ended_by);
+        });
+    }
+
+private:
+    void require_state(std::string_view action, std::initializer_list<JobState> states) const {
+        if (!filter_.state || std::ranges::count(states, *filter_.state) > 0) return;
+        std::vector<std::string> names;
+        for (const JobState state : states) names.emplace_back(rowq::to_string(state));
+        throw tables_.invalid(
+            fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
+    }
+
+    void require_dead_jobs() const {
+        if (!tables_.target().table.has_dead_state() && !tables_.views().back().has_dead_letters())
+            throw tables_.invalid(
+                "the table has no failed_at column or dead status: name its dead-letter queue or table");
+    }
+
+    std::int64_t run(BulkChange::Statements statements) try {
+        if (!ids_) return 0;
+        return BulkChange(source_, tables_, options_, std::move(statements), inputs_)
+            .run(*ids_, filter_);
+    } catch (const Error& error) {
+        throw error.at(tables_.target().table.name(), "");
+    }
+
+    const Source& source_;
+    const BulkOptions& options_;
+    JobTables tables_;
+    JobFilter filter_;                   // without its ids
+    std::optional<std::vector<Id>> ids_; // empty: the filter names only impossible ids
+    query::Inputs inputs_;
+};
 
 [[noreturn]] void reject_argument(const Table& table, std::string_view text) {
     throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
@@ -59,26 +292,6 @@ bool resume(db::Database& database, const Table& table, const std::optional<std:
                    "the queues that should stay paused");
     const bool was_paused = queue ? has_pause(shared, queue) : !shared.directives().pauses.empty();
     return shared.resume(queue.value_or("")) || was_paused;
-}
-
-std::vector<Activity> activity(
-    const Target& target, const std::optional<std::string>& queue, std::chrono::minutes period) {
-    using std::chrono::milliseconds, std::chrono::minutes;
-    if (period < minutes(1) || period > sql::counter_retention)
-        reject_argument(target.table, "the period of activity must be between 1 min and 24 h");
-    const Timestamp last = std::chrono::floor<minutes>(target.now);
-    const Timestamp first = last - period + minutes(1);
-    auto counted = require_shared_state(target.database, target.table, "reading activity")
-                       .counters(queue, first);
-    std::vector<Activity> all;
-    for (Timestamp minute = first; minute <= last; minute += minutes(1)) {
-        const auto& c = counted[minute];
-        all.push_back({minute, c.started, c.succeeded, c.retried, c.dead});
-        if (c.waits == 0) continue;
-        all.back().mean_wait = milliseconds(c.total_wait_ms / c.waits);
-        all.back().max_wait = milliseconds(c.max_wait_ms);
-    }
-    return all;
 }
 
 }} // namespace rowq::detail::admin
@@ -140,7 +353,24 @@ std::int64_t Admin::purge(
 
 std::vector<Activity> Admin::activity(
     const std::optional<std::string>& queue, std::chrono::minutes period) const {
-    return admin::activity(source_->open(), queue, period);
+    const auto target = source_->open();
+    using std::chrono::milliseconds, std::chrono::minutes;
+    if (period < minutes(1) || period > detail::sql::counter_retention)
+        admin::reject_argument(
+            target.table, "the period of activity must be between 1 min and 24 h");
+    const Timestamp last = std::chrono::floor<minutes>(target.now);
+    const Timestamp first = last - period + minutes(1);
+    auto counted = admin::require_shared_state(target.database, target.table, "reading activity")
+                       .counters(queue, first);
+    std::vector<Activity> all;
+    for (Timestamp minute = first; minute <= last; minute += minutes(1)) {
+        const auto& c = counted[minute];
+        all.push_back({minute, c.started, c.succeeded, c.retried, c.dead});
+        if (c.waits == 0) continue;
+        all.back().mean_wait = milliseconds(c.total_wait_ms / c.waits);
+        all.back().max_wait = milliseconds(c.max_wait_ms);
+    }
+    return all;
 }
 
 std::vector<WorkerInfo> Admin::workers() const {

@@ -1,5 +1,4 @@
 // Creates, finds and drops throwaway job tables.
-#include "sql/bench_table.hpp"
 
 #include "base/value_conversions.hpp"
 #include "db/database.hpp"

@@ -1,7 +1,7 @@
 #include "admin/bulk_change.hpp"
 
-#include "admin/checked_table.hpp"
 #include "admin/scan_walker.hpp"
+#include "admin/source.hpp"
 #include "base/value_conversions.hpp"
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"

@@ -3,9 +3,25 @@
 
 #include "admin/job_tables.hpp"
 
+#include <map>
+
 namespace rowq::detail::admin {
+
+// Reads jobs by id.
+// Returns those of the filter's ids that exist and meet its other conditions.
+[[nodiscard]] std::multimap<Id, JobInfo> read_job_infos(
+    const JobTables& tables, const sql::JobView& view, const JobFilter& filter,
+    std::size_t payload_bytes);
+
+// Implements Admin::find().
+[[nodiscard]] std::optional<JobDetails> find_job(const JobTables& tables, const Id& id);
 
 // Implements Admin::list().
 [[nodiscard]] JobPage list_jobs(const JobTables& tables, const JobQuery& query);
+
+// Groups dead jobs by their last error.
+// Implements Admin::dead_by_error().
+[[nodiscard]] std::vector<ErrorGroup> error_groups(
+    const JobTables& tables, const std::optional<std::string>& queue);
 
 } // namespace rowq::detail::admin

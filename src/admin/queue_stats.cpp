@@ -1,10 +1,10 @@
 #include "admin/queue_stats.hpp"
 
-#include "admin/scan_coverage.hpp"
+#include "admin/scan_walker.hpp"
 #include "base/value_conversions.hpp"
 #include "sql/column_types.hpp"
 #include "sql/job_queries.hpp"
-#include "sql/job_states.hpp"
+#include "sql/job_view.hpp"
 
 #include <algorithm>
 #include <array>

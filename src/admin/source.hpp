@@ -3,6 +3,7 @@
 
 #include "db/database.hpp"
 #include "db/fork.hpp"
+#include "sql/catalog.hpp"
 #include "sql/table_sql.hpp"
 
 #include <rowq/admin.hpp>
@@ -60,5 +61,27 @@ private:
 // Converts an id that a user gave, possibly as text, to the form in which rowq reads it from the id
 // column. Empty if no row can have that id, as with "7b" for an integer column.
 [[nodiscard]] std::optional<Id> canonical_id(const Target& target, const Id& id);
+
+// Checks a table description against the database before an administrative command uses it.
+// Runs read-only calls. Gives up after 2 s, with an error that says so, if the table is locked.
+[[nodiscard]] db::Results read_unless_locked(
+    db::Database& database, std::span<const db::Call> calls);
+
+// Returns the table's columns, or an empty catalog if the table does not exist.
+[[nodiscard]] sql::Catalog read_columns(db::Database& database, const Table& table);
+
+[[nodiscard]] std::vector<sql::CatalogIndex> read_indexes(
+    db::Database& database, const Table& table);
+
+// Returns the table's columns. Throws `schema` if the table does not exist.
+sql::Catalog require_table(db::Database& database, const Table& table);
+
+// Returns the table's columns. Throws like checked_table().
+[[nodiscard]] sql::Catalog checked_columns(db::Database& database, const Table& table);
+
+// Returns `table` adapted to the types of its columns. Throws the errors that a subscription would
+// get for missing or unsuitable columns. `catalog` is the result of require_table().
+[[nodiscard]] Table checked_table(
+    const sql::Dialect& dialect, Table table, const sql::Catalog& catalog);
 
 } // namespace rowq::detail::admin

@@ -1,6 +1,6 @@
 #include "admin/table_survey.hpp"
 
-#include "preflight/content_checks.hpp"
+#include "preflight/role_checks.hpp"
 #include "sql/buckets.hpp"
 #include "sql/column_types.hpp"
 #include "sql/text.hpp"

@@ -7,7 +7,7 @@
 #include "broker/wake_router.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "consume/consumer.hpp"
-#include "control/registration_check.hpp"
+#include "control/registry.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "notify/notifier.hpp"

@@ -7,6 +7,9 @@
 #include "control/heartbeat.hpp"
 #include "control/job_canceller.hpp"
 #include "control/registration.hpp"
+#include "query/bind.hpp"
+#include "sql/dialect.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -19,10 +22,91 @@ namespace rowq::detail::broker {
 
 using namespace std::chrono_literals;
 
-namespace {
-
 // How often to look for control tables that do not exist yet.
 constexpr std::chrono::seconds search_interval{3};
+
+bool QueueNames::match(const std::string& queue, const std::string& name) {
+    if (name == queue) return true;
+    if (Collation().folded(name) != Collation().folded(queue)) return false;
+    if (!collation_) collation_ = read_collation();
+    return collation_->folded(name) == collation_->folded(queue);
+}
+
+QueueNames::Collation QueueNames::read_collation() const {
+    const auto probe = sql::dialect_for(database_.kind()).queue_collation(table_);
+    if (!probe) return {false, false};
+    const auto row = query::run_in(database_, limits_)(query::bind(*probe, {}));
+    return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
+}
+
+std::string QueueNames::Collation::folded(std::string_view name) const {
+    if (ignores_trailing_spaces) name = name.substr(0, name.find_last_not_of(' ') + 1);
+    return ignores_case ? sql::lower(name) : std::string(name);
+}
+
+LimitAgent::LimitAgent(
+    std::span<consume::Consumer* const> consumers, db::Limits limits, QueueNames& names)
+    : consumers_(consumers),
+      names_(names),
+      store_(consumers.front()->queue().database, consumers.front()->queue().table.name(), limits) {
+}
+
+// The tables of limits are newer than the others, so they may be missing or lack privileges.
+control::Directives LimitAgent::read_with_directives(control::SharedState& shared, Time now) {
+    if (!available_ && now >= next_search_) {
+        const auto access = store_.locate();
+        available_ = access == control::TableAccess::readable;
+        if (access == control::TableAccess::denied) warn_about_privileges();
+        next_search_ = now + search_interval;
+    }
+    if (!available_) return shared.directives();
+    bool denied = false;
+    try {
+        auto directives = shared.directives(store_.statements().get());
+        apply(directives.limits);
+        return directives;
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
+        denied = error.cause() == ErrorCause::permission_denied;
+    }
+    available_ = false;
+    auto directives = shared.directives();
+    if (denied) warn_about_privileges();
+    return directives;
+}
+
+void LimitAgent::warn_about_privileges() {
+    if (std::exchange(warned_, true)) return;
+    consumers_.front()->reporter().warn(
+        "the database user may not read rowq's limits, so this process ignores new ones: " +
+        store_.grants());
+}
+
+void LimitAgent::apply(std::span<const Limit> limits) {
+    problem_.reset();
+    for (auto* consumer : consumers_) {
+        const auto& queue = consumer->queue();
+        const auto selected = admission::select_limits(queue, limits, [&](const std::string& name) {
+            return names_.match(consumer->config().queue, name);
+        });
+        if (selected.stop_all())
+            problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
+        if (!consumer->set_limits(selected, store_.statements())) continue;
+        if (!selected.closed_queues.empty())
+            consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
+        if (std::ranges::none_of(selected.all, &Limit::per_key) || !queue.key_plans) continue;
+        if (queue.table.fair()) continue; // that warns at startup
+        if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
+            consumer->reporter().warn(advice);
+    }
+}
+
+void LimitAgent::check_enforceable() const {
+    if (problem_) throw Error(*problem_);
+}
+
+namespace {
+
 constexpr std::chrono::minutes pruning_interval{1};
 
 // One for each of the agent's five services, and one for the table's schedules.
@@ -87,9 +171,6 @@ TableAgent::TableAgent(
       probe_(with_queue_column(consumers_)),
       statement_limits_(agent_limits(queue_.database)),
       add_connections_(std::move(add_connections)),
-      limits_(
-          consumers_, statement_limits_,
-          [this](const auto& queue, const auto& name) { return queue_names_.match(queue, name); }),
       identity_{
           .id = format_uuid(as_chars(generate_uuid())),
           .name = worker_name(),

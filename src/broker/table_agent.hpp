@@ -1,22 +1,83 @@
 // Connects a broker's subscriptions to one table with that table's control tables.
 #pragma once
 
-#include "broker/limit_agent.hpp"
-#include "broker/queue_names.hpp"
 #include "consume/consumer.hpp"
 #include "control/cancel_requests.hpp"
+#include "control/limit_store.hpp"
 #include "control/shared_state.hpp"
+#include "db/database.hpp"
 #include "runtime/service.hpp"
+#include "table/description.hpp"
 
 #include <atomic>
 #include <functional>
 #include <future>
 #include <mutex>
+#include <optional>
 #include <set>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace rowq::detail::broker {
+
+// Compares queue names as a table's queue column does.
+// A pause or limit must match a queue's name as claims do, which on MySQL often ignores case and
+// trailing spaces. Not thread safe.
+class QueueNames {
+public:
+    // `database` and `table` must outlive this object.
+    QueueNames(db::Database& database, const Table& table, db::Limits limits)
+        : database_(database), table_(table), limits_(limits) {}
+
+    // Asks the database once, when two names first differ only in those ways. Throws Error if that
+    // fails.
+    [[nodiscard]] bool match(const std::string& queue, const std::string& name);
+
+private:
+    // How the column compares names, as far as ASCII goes. The default is the most lenient.
+    struct Collation {
+        bool ignores_case = true;
+        bool ignores_trailing_spaces = true;
+        [[nodiscard]] std::string folded(std::string_view name) const;
+    };
+
+    [[nodiscard]] Collation read_collation() const;
+
+    db::Database& database_;
+    const Table& table_;
+    const db::Limits limits_;
+    std::optional<Collation> collation_;
+};
+
+// Passes the limits in the control tables to a broker's subscriptions to one table.
+// Limits fail closed: if they can no longer be read, the last known ones stay. Not thread safe.
+class LimitAgent {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    // `consumers` is not empty, and outlives the agent.
+    LimitAgent(std::span<consume::Consumer* const> consumers, db::Limits limits, QueueNames& names);
+
+    // Reads the directives, and in the same round trip the limits, which it applies. Throws what
+    // SharedState::directives() throws.
+    [[nodiscard]] control::Directives read_with_directives(control::SharedState& shared, Time now);
+    // Throws `invalid_config` if a subscription cannot enforce one of its limits.
+    void check_enforceable() const;
+
+private:
+    void apply(std::span<const Limit> limits);
+    void warn_about_privileges();
+
+    std::span<consume::Consumer* const> consumers_;
+    QueueNames& names_;
+    control::LimitStore store_;
+    bool available_ = false;
+    bool warned_ = false;
+    Time next_search_{};
+    std::optional<Error> problem_;
+};
 
 // Runs five services, so that a statement or an observer that blocks one delays no other. They read
 // the directives, interrupt cancelled jobs, complete the cancel requests for jobs that no worker
@@ -89,7 +150,7 @@ private:
     std::function<void(std::size_t)> add_connections_;
     control::SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
     QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
-    LimitAgent limits_;
+    LimitAgent limits_{consumers_, statement_limits_, queue_names_};
     bool available_ = false;
     bool has_directives_ = false;
     enum class Start : std::uint8_t { unchecked, waiting, done };

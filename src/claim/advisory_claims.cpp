@@ -6,7 +6,6 @@
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
 #include "db/conflict_retry.hpp"
-#include "db/moved_rows.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <algorithm>

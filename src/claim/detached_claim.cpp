@@ -4,7 +4,7 @@
 #include "claim/custom_statements.hpp"
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
-#include "query/two_phase_commit.hpp"
+#include "query/bind.hpp"
 
 #include <algorithm>
 #include <span>

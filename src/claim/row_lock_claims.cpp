@@ -5,7 +5,6 @@
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 #include "db/conflict_retry.hpp"
-#include "db/moved_rows.hpp"
 
 #include <algorithm>
 #include <exception>

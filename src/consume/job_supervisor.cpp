@@ -2,7 +2,7 @@
 
 #include "claim/schema_tracker.hpp"
 #include "control/job_canceller.hpp"
-#include "query/failure_record.hpp"
+#include "query/bind.hpp"
 
 #include <fmt/format.h>
 

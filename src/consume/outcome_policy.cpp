@@ -3,7 +3,7 @@
 #include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
 #include "consume/retry_policy.hpp"
-#include "query/failure_record.hpp"
+#include "query/bind.hpp"
 
 #include <fmt/format.h>
 

@@ -5,9 +5,8 @@
 #include "claim/schema_tracker.hpp"
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
-#include "query/failure_record.hpp"
-#include "query/two_phase_commit.hpp"
-#include "sql/failure_columns.hpp"
+#include "query/bind.hpp"
+#include "sql/settlement.hpp"
 
 namespace rowq::detail::control {
 

@@ -3,8 +3,14 @@
 
 #include "control/registration.hpp"
 #include "control/schema.hpp"
+#include "db/database.hpp"
+#include "preflight/findings.hpp"
+#include "table/description.hpp"
+
+#include <rowq/control.hpp>
 
 #include <functional>
+#include <map>
 
 namespace rowq::detail::control {
 
@@ -37,5 +43,24 @@ struct Lookup {
 // Call before creating `table`. Removes the registration that a dropped table of that name has
 // left behind. Throws `invalid_config` if the table exists and is registered differently.
 void prepare_for_creation(Schema& schema, const Table& table);
+
+// The startup check that compares subscriptions with the registrations of their tables.
+// Reads each table's registration once, so use a new object for each attempt to start.
+class RegistrationCheck {
+public:
+    explicit RegistrationCheck(db::Database& database) noexcept : database_(database) {}
+
+    // Returns an error for a conflict. Each warning is returned once per table.
+    [[nodiscard]] preflight::Findings check(const Table& table);
+
+private:
+    struct Known {
+        std::optional<Registration> registration;
+        bool warned_of_fifo = false;
+    };
+
+    db::Database& database_;
+    std::map<std::string, Known> tables_;
+};
 
 } // namespace rowq::detail::control

@@ -43,4 +43,9 @@ private:
     sql::ControlSql statements_;
 };
 
+// Creates and upgrades the control tables. ControlSql::migrations() lists the steps.
+// See rowq::migrate() and rowq::migration_sql().
+MigrateResult migrate(Schema& schema);
+[[nodiscard]] std::vector<std::string> migration_sql(const Schema& schema);
+
 } // namespace rowq::detail::control

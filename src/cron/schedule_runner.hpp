@@ -1,20 +1,58 @@
 // Enqueues the jobs of one table's schedules when they are due.
 #pragma once
 
-#include "cron/run_planner.hpp"
 #include "cron/schedule_store.hpp"
 #include "cron/scheduled_jobs.hpp"
 #include "runtime/service.hpp"
 
 #include <rowq/clock.hpp>
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace rowq::detail::cron {
+
+// Decides which schedules a process tries to run, and when to look again.
+// A schedule that could not be run stays due in the database, where another process may succeed
+// with it. This process backs off, until the schedule changes. Pure, and not thread safe.
+class RunPlanner {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    struct Plan {
+        std::vector<UpcomingRun> due = {};
+        // The time until a further schedule can be tried. Empty if there is none.
+        std::optional<std::chrono::microseconds> next_in = {};
+    };
+
+    // How many upcoming runs to read in order to see `wanted` that are not backing off.
+    [[nodiscard]] std::size_t rows_needed(std::size_t wanted) const noexcept {
+        return wanted + waiting_.size();
+    }
+    [[nodiscard]] Plan plan(std::vector<UpcomingRun> upcoming, Time now);
+
+    // The run was locked, or the database was briefly unavailable.
+    void postpone(const UpcomingRun& run, Time now);
+    // The attempt failed. The delay doubles from 2 s to 30 s.
+    void back_off(const UpcomingRun& run, Time now);
+
+private:
+    struct Waiting {
+        std::int64_t revision = 0;
+        int failures = 0;
+        Time until = {};
+    };
+
+    [[nodiscard]] Waiting& entry_for(const UpcomingRun& run);
+
+    std::map<std::string, Waiting> waiting_; // by name
+};
 
 // A service that asks the database for the next run once a second, and wakes up for its exact time.
 // Idle schedules thus cost one query per poll.

@@ -6,7 +6,6 @@
 #include "claim/open_queue.hpp"
 #include "cron/definition.hpp"
 #include "query/bind.hpp"
-#include "query/two_phase_commit.hpp"
 #include "sql/column_types.hpp"
 #include "sql/schedules.hpp"
 

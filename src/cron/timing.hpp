@@ -1,15 +1,43 @@
 // The instants at which a schedule runs.
 #pragma once
 
-#include "cron/cron_expression.hpp"
-
 #include <rowq/schedule.hpp>
 
+#include <bitset>
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string_view>
 
 namespace rowq::detail::cron {
+
+using LocalMinute = std::chrono::local_time<std::chrono::minutes>;
+
+// Parses five-field cron expressions and finds the wall-clock times that match them.
+// Pure: knows neither time zones nor the current time. docs/schedules.md gives the syntax.
+class CronExpression {
+public:
+    // Throws `invalid_config` if the text is malformed or matches no date.
+    explicit CronExpression(std::string_view text);
+
+    // Returns the first matching minute after `after`. It is at most eight years later.
+    [[nodiscard]] LocalMinute next(LocalMinute after) const;
+    [[nodiscard]] bool matches(LocalMinute time) const;
+    [[nodiscard]] bool matches_every_hour() const noexcept { return hours_.count() == 24; }
+
+private:
+    using Values = std::bitset<60>; // bit n is set if the field matches the value n
+
+    [[nodiscard]] bool matches_day(std::chrono::local_days day) const;
+    [[nodiscard]] bool matches_any_day() const;
+
+    Values minutes_;
+    Values hours_;
+    Values days_; // bit 0 stands for the last day of the month
+    Values months_;
+    Values weekdays_;         // 0 is Sunday
+    bool either_day_ = false; // both day fields are restricted, so one of them has to match
+};
 
 // An interval, or a cron expression in a time zone. Reads no clock. Thread safe.
 class Timing {

@@ -6,6 +6,7 @@
 
 #include <rowq/error.hpp>
 
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -31,6 +32,34 @@ auto retry_on_conflict(Database* database, Work work) {
 template <class Work>
 auto retry_on_conflict(Database& database, Work work) {
     return retry_on_conflict(&database, std::move(work));
+}
+
+// Retries for statements that met a row on its way to another partition.
+//
+// PostgreSQL cannot follow such a row, so the statement fails with a serialization error, even at
+// READ COMMITTED and with SKIP LOCKED. That is routine where claims or settlements move rows.
+// The driver's wording for this error, which has no SQLSTATE of its own.
+inline constexpr std::string_view moved_row_reason =
+    "a concurrent transaction moved a row to another partition";
+
+[[nodiscard]] inline bool is_moved_row(const Error& error) {
+    return error.cause() == ErrorCause::conflict && error.text().ends_with(moved_row_reason);
+}
+
+// Retries sooner and more often than retry_on_conflict(): the other transaction has committed, so
+// there is nothing to wait for. The short delays only spread out competing workers.
+template <class Work>
+auto retry_on_moved_row(const Work& work) {
+    constexpr int max_attempts = 100;
+    constexpr Backoff backoff{std::chrono::microseconds(100), std::chrono::milliseconds(20)};
+    for (int attempt = 1;; ++attempt) {
+        try {
+            return work();
+        } catch (const Error& error) {
+            if (!is_moved_row(error) || attempt == max_attempts) throw;
+        }
+        std::this_thread::sleep_for(backoff.delay(attempt, random_jitter()));
+    }
 }
 
 } // namespace rowq::detail::db

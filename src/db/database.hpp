@@ -1,11 +1,9 @@
 // The driver-independent database interface: reads, transactions, connections and file locks.
 #pragma once
 
-#include "db/cluster.hpp"
 #include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 #include "db/database_kind.hpp"
-#include "db/file_locks.hpp"
 #include "db/pool.hpp"
 #include "db/user_session.hpp"
 
@@ -17,11 +15,80 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
 namespace rowq::detail::db {
+
+class OfdFileLocks;
+
+struct ReleaseFileLock {
+    std::uint64_t number = 0;
+    void operator()(OfdFileLocks* locks) const noexcept;
+};
+
+// Cross-process locks on rows and keys for SQLite, which has no row locks or advisory locks.
+// Owns a lock from FileLocks. Released by the destructor, or by the kernel if the process dies.
+class FileLock {
+public:
+    FileLock() = default;
+    FileLock(OfdFileLocks& locks, std::uint64_t number) noexcept : locks_(&locks, {number}) {}
+    void release() noexcept { locks_.reset(); }
+    [[nodiscard]] explicit operator bool() const noexcept { return locks_ != nullptr; }
+
+private:
+    std::unique_ptr<OfdFileLocks, ReleaseFileLock> locks_;
+};
+
+// Exclusive locks identified by 63-bit numbers. A set excludes other threads; a one-byte open file
+// description lock (F_OFD_SETLK) on a file next to the database excludes other processes. All
+// brokers in a process that open the same database share the locks, however its path is spelled.
+// Thread safe.
+class FileLocks {
+public:
+    virtual ~FileLocks() = default;
+
+    // Returns empty, without waiting, if the number is already locked. The top bit is ignored.
+    // Throws `database` if the lock file is unusable.
+    [[nodiscard]] virtual std::optional<FileLock> try_lock(std::uint64_t number) = 0;
+};
+
+// The kind of MySQL cluster that a connection URL leads to.
+// Ordered from the fewest to the most restrictions on what is safe there.
+enum class ClusterKind : std::uint8_t {
+    none,                 // one server accepts writes, with or without replicas
+    group_single_primary, // MySQL Group Replication with one primary
+    galera,               // also Percona XtraDB Cluster
+    group_multi_primary,  // MySQL Group Replication in which every member accepts writes
+    tidb,
+};
+
+// What the connection URL says about the node that receives the writes of all processes.
+enum class WriteRouting : std::uint8_t {
+    any_node,
+    one_node,             // single_writer=true
+    one_of_several_hosts, // single_writer=true, but each process chooses among the URL's hosts
+};
+
+struct Cluster {
+    ClusterKind kind = ClusterKind::none;
+    WriteRouting routing = WriteRouting::any_node;
+
+    // Whether every node accepts writes. Locks are then local to a node. Of two concurrent
+    // transactions on different nodes, one fails only if both change the same row (certification).
+    [[nodiscard]] bool is_multi_primary() const noexcept {
+        return kind == ClusterKind::galera || kind == ClusterKind::group_multi_primary;
+    }
+
+    // Whether two sessions may be writing to different nodes.
+    [[nodiscard]] bool several_writers() const noexcept {
+        return is_multi_primary() && routing != WriteRouting::one_node;
+    }
+
+    friend bool operator==(const Cluster&, const Cluster&) = default;
+};
 
 // A connection reserved for one long-running transaction. See Database::open_transaction().
 // Rolls back if destroyed without commit(). Not thread safe.

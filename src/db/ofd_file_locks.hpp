@@ -1,7 +1,7 @@
 // FileLocks implemented with open file description (OFD) locks.
 #pragma once
 
-#include "db/file_locks.hpp"
+#include "db/database.hpp"
 #include "db/fork.hpp"
 
 #include <sys/stat.h>

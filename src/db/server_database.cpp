@@ -1,7 +1,7 @@
 // The Database implementation for PostgreSQL, MySQL and MariaDB.
 #include "db/server_database.hpp"
 
-#include "db/moved_rows.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <rowq/error.hpp>
 

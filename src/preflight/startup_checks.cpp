@@ -2,7 +2,6 @@
 #include "preflight/startup_checks.hpp"
 
 #include "base/value_conversions.hpp"
-#include "preflight/content_checks.hpp"
 #include "preflight/role_checks.hpp"
 #include "sql/text.hpp"
 

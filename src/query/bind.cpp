@@ -1,13 +1,16 @@
 // Binds statement parameters and decodes claimed rows.
 #include "query/bind.hpp"
 
+#include "base/sanitize_text.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "base/worker_name.hpp"
 #include "query/json_columns.hpp"
+#include "sql/buckets.hpp"
 
 #include <rowq/error.hpp>
 
+#include <nlohmann/json.hpp>
 #include <unistd.h>
 
 #include <algorithm>
@@ -245,6 +248,40 @@ Position position_of(const sql::Statement& statement, const db::Result& result, 
             position.id = decode_id(statement, value).value_or(Id{});
     }
     return position;
+}
+
+void require_two_phase_commit(const RunCall& run, const sql::TableSql& t, Bucket bucket) {
+    const auto position =
+        static_cast<std::size_t>(std::ranges::find(all_buckets, bucket) - all_buckets.begin());
+    const Bucket successor = all_buckets.at((position + 1) % all_buckets.size());
+    const std::vector<Id> buckets{std::int64_t{bucket}, std::int64_t{successor}};
+    const auto statement = sql::update_nothing_in_buckets(t);
+    run(bind(statement, {.ids = t.dialect.list_of(buckets)}));
+}
+
+std::shared_ptr<const Failure> failure_record(
+    const Table& table, const sql::SettlementPlan::FailureLimits& limits,
+    const FailedAttempt& failed) {
+    constexpr std::size_t max_message_bytes = 2'000;
+    constexpr std::size_t max_name_bytes = 255;
+    const auto [attempt, time, message, left_queue] = failed;
+    const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
+        auto clean = printable(text.substr(0, max_bytes), limits.character_bytes);
+        return text.size() <= max_bytes ? clean : shortened(clean + "...", max_bytes - 3);
+    };
+    auto failure = std::make_shared<Failure>();
+    failure->attempt = std::min(attempt, limits.attempt);
+    if (table.has(Role::last_error))
+        failure->last_error = fitted(message, std::min(max_message_bytes, limits.last_error_bytes));
+    if (!table.has(Role::errors)) return failure;
+    nlohmann::json entry{
+        {"time", format_timestamp(time) + "Z"},
+        {"worker", fitted(worker_name(), max_name_bytes)},
+        {"message", fitted(message, max_message_bytes)}};
+    if (attempt > 0) entry["attempt"] = attempt;
+    if (!left_queue.empty()) entry["queue"] = fitted(left_queue, max_name_bytes);
+    failure->entry = entry.dump();
+    return failure;
 }
 
 } // namespace rowq::detail::query

@@ -2,8 +2,11 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "sql/plan.hpp"
 #include "sql/statement.hpp"
+#include "sql/table_sql.hpp"
 #include "table/buckets.hpp"
+#include "table/description.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/value.hpp>
@@ -15,6 +18,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -133,5 +137,27 @@ void append_claimed(
 // Returns a result row's cursor. Unlike read_claimed(), does not move values out of `result`.
 [[nodiscard]] Position position_of(
     const sql::Statement& statement, const db::Result& result, std::size_t row);
+
+// Makes a transaction on Citus atomic across the coordinator's ordinary tables and the job table.
+// Citus ignores ordinary tables when it decides whether a commit needs two phases. A transaction that
+// writes to them and to one shard commits on the data node first, so a crash can lose the rest. This
+// prevents that with an empty write to two shards. The table must have buckets.
+//
+// The write locks the shards of `bucket` and its successor against other writes to several shards.
+// Call this before locking a job's row, because bulk changes take their locks in that order.
+void require_two_phase_commit(const RunCall& run, const sql::TableSql& t, Bucket bucket);
+
+// Builds what rowq writes to a job's failure columns.
+struct FailedAttempt {
+    int attempt = 0; // 0: unknown
+    Timestamp time;
+    std::string_view message;
+    std::string_view left_queue = {}; // the queue that the job leaves for a dead-letter queue
+};
+
+// Cleans and truncates the text, so that the table's columns can store it.
+[[nodiscard]] std::shared_ptr<const Failure> failure_record(
+    const Table& table, const sql::SettlementPlan::FailureLimits& limits,
+    const FailedAttempt& failed);
 
 } // namespace rowq::detail::query

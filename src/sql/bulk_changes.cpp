@@ -4,8 +4,6 @@
 #include "sql/cancel.hpp"
 #include "sql/unique_keys.hpp"
 
-#include <algorithm>
-
 namespace rowq::detail::sql {
 
 namespace {

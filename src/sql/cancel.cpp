@@ -1,8 +1,7 @@
 #include "sql/cancel.hpp"
 
 #include "sql/buckets.hpp"
-#include "sql/failure_columns.hpp"
-#include "sql/job_states.hpp"
+#include "sql/job_view.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 #include "sql/unique_keys.hpp"

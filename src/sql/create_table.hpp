@@ -1,7 +1,11 @@
 // The standard table that `rowq init` creates, and its DDL for each database.
 #pragma once
 
+#include "db/database_kind.hpp"
 #include "sql/dialect.hpp"
+
+#include <string>
+#include <string_view>
 
 namespace rowq::detail::sql {
 
@@ -22,5 +26,14 @@ namespace rowq::detail::sql {
     const Dialect& dialect, const InitOptions& options, std::size_t max_name);
 [[nodiscard]] std::vector<std::string> sqlite_create_table(
     const Dialect& dialect, const InitOptions& options);
+
+// The statements that find and drop the throwaway tables of `rowq bench`.
+[[nodiscard]] std::string drop_table_ddl(db::Kind kind, std::string_view table);
+
+// Selects the tables whose names begin with `prefix` and need no schema. Not for SQLite.
+[[nodiscard]] std::string select_tables_with_prefix(db::Kind kind, std::string_view prefix);
+
+// PostgreSQL: selects the publications that send the table's changes to logical replicas.
+[[nodiscard]] std::string select_publications_of(std::string_view table);
 
 } // namespace rowq::detail::sql

@@ -1,9 +1,8 @@
 #include "sql/explain.hpp"
 
-#include "sql/job_states.hpp"
+#include "sql/fifo.hpp"
 #include "sql/job_view.hpp"
 #include "sql/predicates.hpp"
-#include "sql/strict_fifo.hpp"
 
 namespace rowq::detail::sql {
 

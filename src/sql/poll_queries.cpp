@@ -1,7 +1,7 @@
 // The inspection statements that all dialects share.
 #include "sql/poll_queries.hpp"
 
-#include "sql/strict_fifo.hpp"
+#include "sql/fifo.hpp"
 
 namespace rowq::detail::sql {
 

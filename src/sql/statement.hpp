@@ -2,8 +2,7 @@
 #pragma once
 
 #include "db/query.hpp"
-#include "table/json_columns.hpp"
-#include "table/time_encoding.hpp"
+#include "table/description.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -1,12 +1,12 @@
 // The internal table description: maps roles to columns and holds a subscription's claim settings.
 #pragma once
 
-#include "table/json_columns.hpp"
-#include "table/time_encoding.hpp"
-
 #include <rowq/claim_strategy.hpp>
 #include <rowq/detail/description.hpp>
+#include <rowq/time_format.hpp>
+#include <rowq/value.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -16,6 +16,54 @@
 #include <vector>
 
 namespace rowq::detail {
+
+// Converts between times and the values that a column stores for them.
+// The default encoding stores a time unchanged.
+struct TimeEncoding {
+    bool is_epoch = false;             // stored as the number of steps since 1970
+    std::chrono::microseconds step{1}; // the column's precision
+    // Subtracted before storing. For a locked_at column this is the lease length, so that all other
+    // code can treat each lease as its expiry.
+    std::chrono::microseconds offset{0};
+
+    [[nodiscard]] static TimeEncoding of(TimeFormat format) noexcept;
+
+    [[nodiscard]] Value encode(Timestamp time) const; // rounds down
+    [[nodiscard]] std::string encode_as_text(Timestamp time) const;
+    [[nodiscard]] std::optional<Timestamp> decode(const Value& value) const;
+    // The first time from `time` on that the column can store exactly.
+    [[nodiscard]] Timestamp round_up(Timestamp time) const noexcept;
+    // Rounds a due time so that a delayed job is never early and any other job is due at once.
+    [[nodiscard]] Timestamp round_due_time(Timestamp due, Timestamp now) const noexcept {
+        return due > now ? round_up(due) : due;
+    }
+
+    bool operator==(const TimeEncoding&) const = default;
+};
+
+// The columns that a subscription delivers as JSON.
+// What a column's values mean, where the type of a driver's Value does not show it.
+enum class ValueKind : std::uint8_t {
+    plain,
+    json,
+    number,
+    float32,
+    boolean,
+    time,
+    date,
+    uuid_bytes
+};
+
+struct JsonColumn {
+    std::string name;
+    ValueKind kind = ValueKind::plain;
+    bool is_job_data = true; // false if claims or settlements may change it
+};
+
+struct JsonColumns {
+    std::vector<JsonColumn> headers;
+    std::vector<JsonColumn> row; // empty without row_json
+};
 
 [[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "retry_after"
 

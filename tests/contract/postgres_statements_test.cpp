@@ -3,8 +3,8 @@
 
 #if ROWQ_WITH_POSTGRES
 
-#include "admin/checked_table.hpp"
 #include "admin/init.hpp"
+#include "admin/source.hpp"
 #include "db/prepared_statements.hpp"
 #include "sql/create_table.hpp"
 

@@ -1,6 +1,6 @@
 // The SQLite driver: opening, values, statements, reads.
-#include "admin/checked_table.hpp"
 #include "admin/init.hpp"
+#include "admin/source.hpp"
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/shared_file.hpp"
 #include "sql/create_table.hpp"

@@ -3,7 +3,6 @@
 #include "db/mysql/text_protocol.hpp"
 #include "db/postgres/parameters.hpp"
 #include "db/postgres/result_decoding.hpp"
-#include "db/postgres/type_oids.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

@@ -64,7 +64,6 @@ struct Scenario {
         unique = random.percent(60);
         operates = random.percent(60);
         has_faults = random.percent(35);
-        unique = waits_for_batches = false;
         keys = random.percent(70) ? 3 : 30;
         workers = 1 + static_cast<std::size_t>(random.below(3));
         for (const bool per_key : {false, true}) {
@@ -86,7 +85,8 @@ struct Scenario {
             .lock_key = locks_keys ? "key-{partition_key}" : "",
             .fifo_order = order >= Order::queue ? std::optional(fifo_order) : std::nullopt,
             .partition_key = true,
-            .keep_done = keeps_done};
+            .keep_done = keeps_done,
+            .unique_keys = unique};
     }
 
     [[nodiscard]] std::string describe() const {

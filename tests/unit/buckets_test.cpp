@@ -1,5 +1,5 @@
 // The order in which buckets are visited, and what is refused on Citus.
-#include "admission/bucket_rotation.hpp"
+#include "admission/turn_order.hpp"
 #include "preflight/config_checks.hpp"
 #include "preflight/topology.hpp"
 

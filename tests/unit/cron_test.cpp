@@ -2,7 +2,7 @@
 #include "base/value_conversions.hpp"
 #include "cron/definition.hpp"
 #include "cron/due_runs.hpp"
-#include "cron/run_planner.hpp"
+#include "cron/schedule_runner.hpp"
 #include "support/paths.hpp"
 #include "support/required.hpp"
 

@@ -10,7 +10,7 @@
 
 #if ROWQ_WITH_POSTGRES
 #include "db/postgres/parameters.hpp"
-#include "db/postgres/type_oids.hpp"
+#include "db/postgres/result_decoding.hpp"
 #endif
 
 namespace rowq::detail { namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #if ROWQ_WITH_MYSQL
-#include "db/mysql/cluster_detection.hpp"
+#include "db/mysql/host_check.hpp"
 #endif
 
 namespace rowq::test { namespace {

@@ -1,7 +1,7 @@
 // Lists the checks, and runs each of them so that its failure does not affect the others.
 #include "admin/doctor/doctor.hpp"
 
-#include "admin/doctor/checks.hpp"
+#include "admin/doctor/examination.hpp"
 
 #include <array>
 

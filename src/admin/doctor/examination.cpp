@@ -3,6 +3,9 @@
 #include "admin/queue_stats.hpp"
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
+#include "db/sqlite/lock_holder.hpp"
+#include "query/bind.hpp"
+#include "sql/column_types.hpp"
 
 #include <rowq/error.hpp>
 
@@ -10,17 +13,123 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <filesystem>
 #include <stdexcept>
+#include <system_error>
+#include <thread>
 
 namespace rowq::detail::admin {
 
 namespace {
 
+SubscriptionOptions model_options(const Target& target) {
+    SubscriptionOptions options;
+    options.dead_letter = target.options.dead_letter;
+    if (!options.dead_letter.empty())
+        options.max_attempts = 3; // required, but its value is not used
+    return options;
+}
+
+// PostgreSQL plans without the value, and the column's type may not accept a made-up one.
+Value example_queue(const Target& target, const std::optional<std::string>& queue) {
+    if (queue) return *queue;
+    return target.database.kind() == db::Kind::postgres ? Value() : std::string("default");
+}
+
+// MySQL plans for the values, so they must have the right types. Lists have two elements, because
+// it would read and lock a single row while it plans.
+query::Inputs example_inputs(const Target& target, const std::optional<std::string>& queue) {
+    const auto* id_column = target.table_sql().find(Role::id);
+    const auto id = [&](int number) {
+        if (id_column != nullptr && sql::is_integer(*id_column)) return Id(std::int64_t{number});
+        return Id(fmt::format("00000000-0000-0000-0000-{:012}", number));
+    };
+    const std::array ids{id(1), id(2)};
+    const auto list = target.dialect.list_of(ids);
+    return {
+        .queue = example_queue(target, queue),
+        .now = target.now,
+        .limit = 10,
+        .id = ids.front(),
+        .token = target.now,
+        .expiry = target.now,
+        .due_at = target.now,
+        .destination = target.options.dead_letter,
+        .ids = list,
+        .tokens = target.dialect.list_of(
+            ids, std::array{target.now, target.now}, target.table.time(Role::locked_until)),
+        .locks = list,
+        .partition_keys = list};
+}
+
 [[noreturn]] void refuse_write() {
     throw Error(ErrorCode::database, "internal error: a read-only check has tried to write");
 }
 
+std::string write_lock_holder([[maybe_unused]] const std::string& path) {
+#if ROWQ_WITH_SQLITE
+    return db::sqlite_lock_holder(path);
+#else
+    return "";
+#endif
+}
+
 } // namespace
+
+ModelSubscription::ModelSubscription(const Target& target)
+    : target_(target),
+      options_(model_options(target)),
+      request_{
+          .table = target.table,
+          .queue = queue_,
+          .options = options_,
+          .lease = target.table.lease()},
+      checks_(target.database, target.dialect, request_) {
+    claim::apply_options(target.dialect, request_);
+    table_errors_ = checks_.check_table();
+    if (table_errors_.empty())
+        planned_ = claim::plan_queue(target.database, target.dialect, request_, checks_.catalog());
+}
+
+const claim::Planned& ModelSubscription::planned() const {
+    preflight::throw_errors(table_errors_);
+    return planned_.value();
+}
+
+sql::TableSql ModelSubscription::table_sql() const {
+    return {target_.dialect, planned().table, checks_.catalog()};
+}
+
+std::optional<sql::ReadPlan> ModelSubscription::explain(
+    const sql::Statement& statement, const std::optional<std::string>& queue) const {
+    const auto& queries = sql::doctor_sql(target_.database.server().kind);
+    auto inputs = example_inputs(target_, queue);
+    const bool by_time = target_.table.order_role() == Role::retry_after;
+    const query::Position cursor{
+        std::int64_t{0},
+        by_time ? target_.table.time(Role::retry_after).encode(target_.now) : std::int64_t{0},
+        inputs.id};
+    inputs.cursor = &cursor;
+    const auto values = query::bind(statement, inputs).parameters;
+    const auto script = queries.explain(statement, values);
+    if (!script) return std::nullopt;
+
+    // The comment keeps SQLite from reusing a plan that it has cached before a schema change.
+    const auto comment = fmt::format(" /* {} */", target_.now.time_since_epoch().count());
+    std::deque<db::Query> texts; // the calls point to the elements
+    std::vector<db::Call> calls;
+    const auto add = [&](const std::string& text, const db::Parameters& parameters = {}) {
+        calls.push_back({&texts.emplace_back(text), parameters});
+    };
+    for (const auto& text : script->before) add(text);
+    if (script->binds_values)
+        add(script->select + comment, values);
+    else
+        add(script->select);
+    for (const auto& text : script->after) add(text);
+    return queries.read_plan(target_.database.read(calls)[script->before.size()]);
+}
 
 db::Results ReadOnlyDatabase::read(std::span<const db::Call> calls, db::Limits limits) {
     limits.lock = lock_timeout;
@@ -186,6 +295,34 @@ std::string age_text(std::chrono::microseconds age) {
 std::string reason_of(const Error& error) {
     const auto& server = error.server_text();
     return server.empty() ? error.text() : fmt::format("{} ({})", error.text(), server);
+}
+
+std::string sqlite_path(const Examination& exam) {
+    const auto select = exam.queries().database_file();
+    return select ? as_text(exam.read(*select).at(0, 0)).value_or("") : "";
+}
+
+std::int64_t sqlite_wal_bytes(const std::string& path) {
+    std::error_code missing;
+    const auto size = std::filesystem::file_size(path + "-wal", missing);
+    return missing ? 0 : static_cast<std::int64_t>(size);
+}
+
+std::optional<std::string> idle_sqlite_writer(
+    const std::string& path, std::chrono::milliseconds period) {
+    const auto holder = path.empty() ? "" : write_lock_holder(path);
+    if (holder.empty()) return std::nullopt;
+    const auto last_write = [&] {
+        std::error_code missing;
+        return std::filesystem::last_write_time(path + "-wal", missing);
+    };
+    const auto written = last_write();
+    const auto end = std::chrono::steady_clock::now() + period;
+    while (std::chrono::steady_clock::now() < end) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        if (write_lock_holder(path) != holder || last_write() != written) return std::nullopt;
+    }
+    return holder;
 }
 
 } // namespace rowq::detail::admin

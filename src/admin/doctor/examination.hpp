@@ -1,13 +1,17 @@
 // The state of one run of Admin::doctor(): what the checks have in common, and the report.
 #pragma once
 
-#include "admin/doctor/model_subscription.hpp"
-#include "admin/live_state.hpp"
+#include "admin/job_tables.hpp"
+#include "admin/source.hpp"
+#include "claim/open_queue.hpp"
 #include "db/database.hpp"
+#include "preflight/startup_checks.hpp"
+#include "sql/doctor.hpp"
 
 #include <rowq/diagnosis.hpp>
 
 #include <chrono>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -16,6 +20,37 @@
 #include <string_view>
 
 namespace rowq::detail::admin {
+
+// A subscription with default options that never starts. It stands in for the table's workers.
+// `target` must outlive this object.
+class ModelSubscription {
+public:
+    // Runs the first step of the startup checks, and generates the statements if it finds nothing.
+    explicit ModelSubscription(const Target& target);
+    ModelSubscription(const ModelSubscription&) = delete;
+    ModelSubscription& operator=(const ModelSubscription&) = delete;
+
+    [[nodiscard]] const preflight::Findings& table_errors() const noexcept { return table_errors_; }
+    [[nodiscard]] preflight::StartupChecks& checks() noexcept { return checks_; }
+
+    // These throw the table_errors(), if there are any.
+    [[nodiscard]] const claim::Planned& planned() const;
+    [[nodiscard]] sql::TableSql table_sql() const;
+
+    // Asks the database how it would run one of the statements for a queue, if one is known.
+    // Empty if that kind of statement has no plan.
+    [[nodiscard]] std::optional<sql::ReadPlan> explain(
+        const sql::Statement& statement, const std::optional<std::string>& queue) const;
+
+private:
+    const Target& target_;
+    std::string queue_; // empty: the startup checks do not depend on it
+    SubscriptionOptions options_;
+    preflight::Request request_;
+    preflight::StartupChecks checks_;
+    preflight::Findings table_errors_;
+    std::optional<claim::Planned> planned_;
+};
 
 // A view of a database for code that must neither change nor wait for anything.
 // Adds short timeouts to every statement, refuses writes, and hides SQLite's lock files. This lets
@@ -120,5 +155,49 @@ private:
 
 // An error's message with the server's text, but without the table name.
 [[nodiscard]] std::string reason_of(const Error& error);
+
+// The checks of Admin::doctor() that need more than one query. The others are sql::Probe objects.
+// table_checks.cpp: whether workers can start and claim. The first two come before all others,
+// because they decide whether the table can be used.
+void check_table_lock(Examination& exam);
+void check_table(Examination& exam);
+void check_access(Examination& exam);
+void check_indexes(Examination& exam);
+void check_claim_plan(Examination& exam);
+void check_locked_rows(Examination& exam);
+
+// server_checks.cpp
+void check_read_only_server(Examination& exam);
+void check_cluster(Examination& exam);
+void check_pooler(Examination& exam);
+void check_clock(Examination& exam);
+void check_session_timeouts(Examination& exam);
+void check_session_visibility(Examination& exam);
+void check_sqlite_wal(Examination& exam);
+
+// worker_checks.cpp: the control tables, and what they say about queues and workers.
+void check_control_tables(Examination& exam);
+void check_registration(Examination& exam);
+void check_workers(Examination& exam);
+void check_pauses(Examination& exam);
+void check_schedules(Examination& exam);
+void check_fifo_groups(Examination& exam);
+
+// Reports the findings of a startup check under one code. Throws the error of a statement that
+// failed for a reason other than the table's definition.
+void add_startup_findings(Examination& exam, const char* code, const preflight::Findings& findings);
+
+// Looks at an SQLite database from outside. Never opens its files, because closing one would release
+// this process's locks.
+// Empty for a database server or an in-memory database.
+[[nodiscard]] std::string sqlite_path(const Examination& exam);
+
+// The size of the write-ahead log; 0 if there is none.
+[[nodiscard]] std::int64_t sqlite_wal_bytes(const std::string& path);
+
+// Names the process that holds the write lock for `period` without committing or writing to the
+// log. Returns as soon as that is ruled out.
+[[nodiscard]] std::optional<std::string> idle_sqlite_writer(
+    const std::string& path, std::chrono::milliseconds period);
 
 } // namespace rowq::detail::admin

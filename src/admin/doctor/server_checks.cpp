@@ -1,6 +1,5 @@
 // Checks the server and the way to it.
-#include "admin/doctor/checks.hpp"
-#include "admin/doctor/sqlite_file.hpp"
+#include "admin/doctor/examination.hpp"
 #include "base/value_conversions.hpp"
 #include "preflight/topology.hpp"
 

@@ -1,11 +1,7 @@
 // Checks whether workers can start on the table, and whether their claims are efficient.
-#include "admin/doctor/checks.hpp"
 #include "admin/doctor/examination.hpp"
-#include "admin/doctor/sqlite_file.hpp"
 #include "query/bind.hpp"
 #include "sql/recommended_indexes.hpp"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>

@@ -1,12 +1,12 @@
 // Checks the control tables, and what they say about queues and workers.
-#include "admin/doctor/checks.hpp"
+#include "admin/doctor/examination.hpp"
 #include "base/sanitize_text.hpp"
 #include "control/registration.hpp"
-#include "control/registration_check.hpp"
+#include "control/registry.hpp"
 #include "control/schema.hpp"
 #include "cron/schedule_store.hpp"
 #include "query/bind.hpp"
-#include "sql/strict_fifo.hpp"
+#include "sql/fifo.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // What Admin::explain() has found out about a job, before it decides on the reasons.
 #pragma once
 
+#include "admin/job_tables.hpp"
 #include "admin/limits.hpp"
-#include "admin/live_state.hpp"
 
 #include <rowq/fifo_order.hpp>
 

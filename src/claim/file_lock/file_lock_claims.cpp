@@ -7,11 +7,10 @@
 #include "claim/fifo/sequences.hpp"
 #include "claim/settle/settlement.hpp"
 #include "db/conflict_retry.hpp"
-#include "db/file_locks.hpp"
+#include "db/database.hpp"
 #include "sql/text.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <span>
 #include <string>

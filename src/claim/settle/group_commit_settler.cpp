@@ -5,10 +5,9 @@
 #include "claim/custom_statements.hpp"
 #include "claim/fifo/sequences.hpp"
 #include "db/conflict_retry.hpp"
-#include "query/two_phase_commit.hpp"
+#include "query/bind.hpp"
 
 #include <algorithm>
-#include <array>
 #include <exception>
 #include <functional>
 #include <iterator>

@@ -6,9 +6,9 @@
 #include "db/database_kind.hpp"
 #include "db/fork.hpp"
 #include "db/mysql/bound_statements.hpp"
+#include "db/mysql/connect.hpp"
 #include "db/mysql/handle.hpp"
 #include "db/mysql/session_state.hpp"
-#include "db/mysql/socket_watchdog.hpp"
 
 #include <rowq/error.hpp>
 

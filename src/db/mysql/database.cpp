@@ -1,6 +1,5 @@
 // Creates MySQL and MariaDB connections and reads the server's kind and version.
 #include "db/drivers.hpp"
-#include "db/mysql/cluster_detection.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
 #include "db/mysql/host_check.hpp"

@@ -2,7 +2,6 @@
 
 #include "db/postgres/error.hpp"
 #include "db/postgres/session_settings.hpp"
-#include "db/postgres/simple_query.hpp"
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -24,35 +23,6 @@ constexpr std::chrono::seconds max_wait{1};
 std::string backend_pid_of(PGconn* session, Deadline deadline) {
     return run_simple_query(session, "VALUES (pg_backend_pid())", deadline).value;
 }
-
-} // namespace
-
-// A proxy announces a made-up process id, which differs from pg_backend_pid(). Behind a proxy, the
-// session is dedicated if its backend never changes and never serves a second client. If the second
-// client gets no response in time, transaction pooling is the safe assumption.
-Pooling detect_pooling(
-    PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline) {
-    const std::string ours = backend_pid_of(session, deadline);
-    if (ours.empty()) return Pooling::unknown;
-    if (ours == std::to_string(PQbackendPID(session))) return Pooling::none;
-    const PgHandle other = connect_another();
-    if (!other) return Pooling::transactions;
-    Deadline soon = deadline;
-    soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
-    for (int probe = 0; probe < pooler_probes; ++probe) {
-        // Shift the pooler's rotation with an extra query. A pooler that alternates between two
-        // backends could otherwise always give `session` the same one and go undetected.
-        if (probe == 1) static_cast<void>(backend_pid_of(other.get(), soon));
-        const auto theirs =
-            run_simple_query(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
-        if (theirs.empty() || theirs == ours) return Pooling::transactions;
-        static_cast<void>(run_simple_query(other.get(), "COMMIT", soon));
-        if (backend_pid_of(session, deadline) != ours) return Pooling::transactions;
-    }
-    return Pooling::none;
-}
-
-namespace {
 
 PgHandle start(const PgOptions& options) {
     std::vector<const char*> keys;
@@ -138,7 +108,45 @@ std::string without_location(std::string text) {
     return text;
 }
 
+// Waits until a result is available. Returns an error message, or an empty string on success.
+std::string wait_for_result(PGconn* connection, Deadline deadline) {
+    const int unsent = PQflush(connection);
+    while (PQisBusy(connection) != 0) {
+        const auto events = static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN);
+        if (wait_for(PQsocket(connection), events, deadline) == 0)
+            return "connected, but got no response in time during session setup";
+        if (PQconsumeInput(connection) == 0 || PQflush(connection) < 0)
+            return PQerrorMessage(connection);
+    }
+    return {};
+}
+
 } // namespace
+
+// A proxy announces a made-up process id, which differs from pg_backend_pid(). Behind a proxy, the
+// session is dedicated if its backend never changes and never serves a second client. If the second
+// client gets no response in time, transaction pooling is the safe assumption.
+Pooling detect_pooling(
+    PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline) {
+    const std::string ours = backend_pid_of(session, deadline);
+    if (ours.empty()) return Pooling::unknown;
+    if (ours == std::to_string(PQbackendPID(session))) return Pooling::none;
+    const PgHandle other = connect_another();
+    if (!other) return Pooling::transactions;
+    Deadline soon = deadline;
+    soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
+    for (int probe = 0; probe < pooler_probes; ++probe) {
+        // Shift the pooler's rotation with an extra query. A pooler that alternates between two
+        // backends could otherwise always give `session` the same one and go undetected.
+        if (probe == 1) static_cast<void>(backend_pid_of(other.get(), soon));
+        const auto theirs =
+            run_simple_query(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
+        if (theirs.empty() || theirs == ours) return Pooling::transactions;
+        static_cast<void>(run_simple_query(other.get(), "COMMIT", soon));
+        if (backend_pid_of(session, deadline) != ours) return Pooling::transactions;
+    }
+    return Pooling::none;
+}
 
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
     return connect_postgres(
@@ -177,6 +185,26 @@ PgHandle connect_postgres(
     }
     if (password) failures = scrub(std::move(failures), {*password});
     throw connect_error(shared.url.name(), shared.url.without_passwords(failures));
+}
+
+SimpleQueryResult run_simple_query(PGconn* connection, const std::string& text, Deadline deadline) {
+    using Status = SimpleQueryResult::Kind;
+    if (PQsendQuery(connection, text.c_str()) == 0)
+        return {Status::none, {}, PQerrorMessage(connection)};
+    SimpleQueryResult whole{Status::complete, {}, {}};
+    for (;;) {
+        if (auto failure = wait_for_result(connection, deadline); !failure.empty())
+            return {Status::none, {}, std::move(failure)};
+        const PgResult part(PQgetResult(connection));
+        if (!part) return whole;
+        const auto status = PQresultStatus(part.get());
+        if (status == PGRES_TUPLES_OK && PQntuples(part.get()) > 0)
+            whole.value = PQgetvalue(part.get(), PQntuples(part.get()) - 1, 0);
+        if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) continue;
+        whole.kind = ends_session(*part) ? Status::none : Status::statement_error;
+        whole.failure = server_text_of(*part);
+        if (whole.kind == Status::none) return whole;
+    }
 }
 
 } // namespace rowq::detail::db

@@ -9,11 +9,14 @@
 
 #include <rowq/dialect.hpp>
 
+#include <libpq-fe.h>
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 namespace rowq::detail::db {
 
@@ -63,5 +66,17 @@ struct PgShared {
 // Like the above, for a given route.
 [[nodiscard]] PgHandle connect_postgres(
     PgShared& shared, std::chrono::milliseconds timeout, const HostRoute& route);
+
+// Runs SQL during connection setup, before pipeline mode is entered.
+struct SimpleQueryResult {
+    enum class Kind { complete, statement_error, none };
+    Kind kind = Kind::none;
+    std::string value;   // the last row's first column
+    std::string failure; // the server's error message, or why there was no response
+};
+
+// Runs one or more statements. Kind::none means that the connection is no longer usable.
+[[nodiscard]] SimpleQueryResult run_simple_query(
+    PGconn* connection, const std::string& text, Deadline deadline);
 
 } // namespace rowq::detail::db

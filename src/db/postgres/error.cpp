@@ -1,6 +1,6 @@
 #include "db/postgres/error.hpp"
 
-#include "db/moved_rows.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "db/errors.hpp"
-#include "db/postgres/type_oids.hpp"
+#include "db/postgres/result_decoding.hpp"
 
 #include <rowq/error.hpp>
 

@@ -3,7 +3,6 @@
 #include "base/unique_handle.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
-#include "db/postgres/type_oids.hpp"
 
 #include <rowq/error.hpp>
 

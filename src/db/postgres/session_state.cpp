@@ -1,9 +1,9 @@
 #include "db/postgres/session_state.hpp"
 
 #include "base/value_conversions.hpp"
+#include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/session_settings.hpp"
-#include "db/postgres/simple_query.hpp"
 
 #include <fmt/format.h>
 

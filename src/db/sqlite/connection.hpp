@@ -11,6 +11,7 @@
 #include "db/sqlite/url.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/value.hpp>
 
 #include <sqlite3.h>
 
@@ -21,6 +22,14 @@
 #include <string_view>
 
 namespace rowq::detail::db {
+
+// Binds SQLite parameters and reads result columns.
+// Converts by the value's storage class, because SQLite does not enforce declared column types.
+[[nodiscard]] Value read_value(sqlite3_stmt* statement, int column);
+
+// Returns the SQLite result code. Text and bytes are not copied, so `value` must stay alive while
+// the statement executes.
+[[nodiscard]] int bind_value(sqlite3_stmt* statement, int index, const Value& value);
 
 class SqliteConnection final : public Connection {
 public:

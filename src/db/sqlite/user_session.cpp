@@ -1,9 +1,9 @@
 // The UserSession for an sqlite3 handle that the application owns.
 #include "base/unique_handle.hpp"
 #include "db/drivers.hpp"
+#include "db/sqlite/connection.hpp"
 #include "db/sqlite/error.hpp"
 #include "db/sqlite/lock_holder.hpp"
-#include "db/sqlite/values.hpp"
 
 #include <rowq/error.hpp>
 

@@ -7,7 +7,6 @@
 #include "sql/mysql/catalog.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
-#include "sql/strict_fifo.hpp"
 
 namespace rowq::detail::sql {
 

@@ -2,13 +2,12 @@
 // in a string is an ordinary character.
 #include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
-#include "sql/column_type_checks.hpp"
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
-#include "sql/failure_columns.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim_plan.hpp"
 #include "sql/recommended_indexes.hpp"
+#include "sql/settlement.hpp"
 #include "sql/text.hpp"
 
 #include <rowq/table.hpp>

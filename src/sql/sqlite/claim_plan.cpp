@@ -5,7 +5,6 @@
 #include "sql/fifo.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
-#include "sql/strict_fifo.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 // The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
 // Timestamps are stored as text in the format of base/value_conversions.hpp.
 #include "base/value_conversions.hpp"
-#include "sql/column_type_checks.hpp"
+#include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
-#include "sql/failure_columns.hpp"
+#include "sql/settlement.hpp"
 #include "sql/sqlite/claim_plan.hpp"
 #include "sql/text.hpp"
 

@@ -1,6 +1,8 @@
 #include "broker/key_upkeep.hpp"
 
 #include "base/value_conversions.hpp"
+#include "claim/schema_tracker.hpp"
+#include "control/claim_guard.hpp"
 #include "control/shared_state.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -24,6 +26,7 @@ public:
         const bool waiting = read(sql_.any_deferred, 1).rows() > 0;
         const bool promoted_many = waiting && promote_jobs() > page / 2;
         if (started >= next_pruning_ && prune_windows() < page) next_pruning_ = started + 10s;
+        if (waiting) delete_replaced_jobs();
         const auto now = runtime::Time::clock::now();
         if (promoted_many || started >= next_pruning_) return now;
         return now +
@@ -89,6 +92,37 @@ private:
         if (!is_contention(error) || queue_.database.pool() == nullptr) throw;
         const auto half = jobs.size() / 2;
         return half == 0 ? 0 : promote(jobs.first(half)) + promote(jobs.subspan(half));
+    }
+
+    // Completes the pushes with `replace` that found their job running, if that run has failed.
+    void delete_replaced_jobs() const {
+        const auto rows = read(sql_.replacing, page);
+        if (rows.rows() == 0) return;
+        const auto catalog = queue_.schema->catalog();
+        const sql::TableSql t{queue_.dialect, consumer_.config().table, catalog};
+        const auto lock_new = sql::lock_waiting_job(t, 2, true),
+                   lock_old = sql::lock_waiting_job(t, 0, true);
+        control::ClaimGuard guard(queue_.database, t);
+        const auto id_at = [&](std::size_t row, std::size_t column) {
+            return query::decode_id(sql_.replacing, rows.at(row, column)).value_or(Id());
+        };
+        const auto work = [&](db::Transaction& transaction) {
+            std::vector<db::Call> locks, deletions;
+            for (std::size_t i = 0; i < rows.rows(); ++i) {
+                locks.push_back(query::bind(lock_new, {.id = id_at(i, 0), .key = rows.at(i, 1)}));
+                locks.push_back(query::bind(lock_old, {.id = id_at(i, 2), .key = rows.at(i, 1)}));
+            }
+            const auto locked = transaction.run(locks);
+            std::vector<Id> replaced;
+            for (std::size_t i = 0; i < rows.rows(); ++i) {
+                if (locked[2 * i].rows() > 0 && locked[2 * i + 1].rows() > 0)
+                    replaced.push_back(id_at(i, 2));
+            }
+            for (const Id& id : guard.unclaimed(transaction, replaced, queue_.clock.now()))
+                deletions.push_back(query::bind(sql_.remove, {.id = id}));
+            return transaction.finish(deletions);
+        };
+        queue_.database.transact(work, limits_);
     }
 
     // Deletes in the order in which pushes lock the windows.

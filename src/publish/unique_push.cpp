@@ -25,11 +25,12 @@ constexpr int max_duplicate_errors = 30;
 struct ExistingJob {
     Id id;
     std::string key;
-    bool deferred;
+    std::size_t slot;
     bool running;
     bool ending;       // it has ended or is being cancelled, so it stands in for no new job
     bool only_callers; // only the caller sees it: it is uncommitted, or left in an old snapshot
     bool gone = false;
+    bool deferred = slot > 0;
 };
 
 class UniquePush {
@@ -251,7 +252,8 @@ void UniquePush::decode(const db::Result& rows, Jobs& jobs) const {
                 ErrorCode::schema,
                 "the existing job has an invalid id, or spells its unique key differently: give the "
                 "key column a type that compares exactly, such as varbinary on MySQL");
-        jobs.push_back({std::move(*id), std::move(key), is(2), is(3), is(4), false});
+        const auto slot = static_cast<std::size_t>(as_integer(rows.at(i, 2)).value_or(0));
+        jobs.push_back({std::move(*id), std::move(key), slot, is(3), is(4), false});
     }
 }
 
@@ -278,12 +280,12 @@ void UniquePush::lock_waiting(db::Transaction& in, Jobs& jobs) {
 std::vector<ExistingJob*> UniquePush::fail_to_lock(
     db::Transaction& in, const std::vector<ExistingJob*>& jobs, bool skips) const {
     if (jobs.empty()) return {};
-    const auto holder = sql::lock_waiting_job(t_, 0, skips),
-               deferred = sql::lock_waiting_job(t_, 1, false);
+    const std::array locks{
+        sql::lock_waiting_job(t_, 0, skips), sql::lock_waiting_job(t_, 1, false),
+        sql::lock_waiting_job(t_, 2, false)};
     std::vector<db::Call> calls;
     for (const auto* job : jobs)
-        calls.push_back(
-            query::bind(job->deferred ? deferred : holder, {.id = job->id, .key = job->key}));
+        calls.push_back(query::bind(locks.at(job->slot), {.id = job->id, .key = job->key}));
     const auto results = in.run(calls);
     std::vector<ExistingJob*> failed;
     for (std::size_t i = 0; i < jobs.size(); ++i) {
@@ -310,9 +312,7 @@ void UniquePush::find_claimed(db::Transaction& in, Jobs& jobs, bool by_row_lock)
     if (holders.empty() || may_start) return;
     if (!guard_) guard_.emplace(database_, t_);
     const auto probe = [&](db::Transaction& by) {
-        // With shared lock keys the guard tests only due jobs, and a worker's clock may be ahead.
-        const auto found =
-            guard_->unclaimed(by, ids, inserts_.clock.now() + std::chrono::seconds(10));
+        const auto found = guard_->unclaimed(by, ids, inserts_.clock.now());
         const std::set<Id> unclaimed(found.begin(), found.end());
         for (auto* job : holders) job->running = !unclaimed.contains(job->id);
         if (by_row_lock) {
@@ -334,12 +334,12 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
     for (auto& [key, entry] : entries_) {
         const auto existing = std::exchange(entry.existing, {});
         if (std::exchange(entry.changed, false) || entry.id) continue;
-        bool waits = false;
+        int slot = 0;
         for (const auto* job : existing) {
             if (job->ending && job->deferred) {
                 changes.push_back(query::bind(table_.jobs.set_aside, {.id = job->id}));
             } else if (job->ending || (job->running && !keeps_)) {
-                waits = true;
+                slot = !job->ending && options_.on_conflict == OnConflict::replace ? 2 : 1;
             } else if (options_.on_conflict == OnConflict::replace) {
                 changes.push_back(query::bind(table_.jobs.remove, {.id = job->id}));
                 entry.outcome = PushOutcome::replaced;
@@ -350,8 +350,8 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
         }
         if (entry.id) continue;
         if (entry.outcome != PushOutcome::replaced)
-            entry.outcome = waits ? PushOutcome::deferred : PushOutcome::inserted;
-        rows.push_back({entry.index, key, waits ? 1 : 0});
+            entry.outcome = slot > 0 ? PushOutcome::deferred : PushOutcome::inserted;
+        rows.push_back({entry.index, key, slot});
     }
     if (!changes.empty()) in.run(changes);
     std::ranges::sort(rows, {}, &Inserts::KeyedRow::index);

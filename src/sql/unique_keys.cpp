@@ -27,12 +27,14 @@ std::string key_queue_of_row(const TableSql& t) {
     return column == nullptr ? "''" : t.name + "." + t.dialect.quote(*column);
 }
 
-// The clauses that look a key up in the slots `first` and `last`. If its statistics date from an empty
+// The clauses that look a key up in the slots from `first` to `last`. If its statistics date from an empty
 // table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the slot.
 Sql where_in_slots(const TableSql& t, int first, int last, const Sql& condition) {
     const bool sorts = &t.dialect == &postgres_dialect();
-    const auto slots = first == last && !sorts ? fmt::format(" = {}", first)
-                                               : fmt::format(" IN ({}, {})", first, last);
+    std::string list = std::to_string(first);
+    for (int slot = std::min(first + 1, last); slot <= last; ++slot)
+        list += fmt::format(", {}", slot);
+    const auto slots = first == last && !sorts ? fmt::format(" = {}", first) : " IN (" + list + ")";
     return where({slot_of(t) + slots, condition}) + (sorts ? " ORDER BY " + slot_of(t) : "");
 }
 
@@ -64,9 +66,15 @@ std::string is_unleased(const TableSql& t) {
     return t.has(Role::locked_until) ? t.column(Role::locked_until) + " IS NULL" : "true";
 }
 
+// Under a row or advisory lock, such a job may also be running its retry.
+Sql waits_for_retry(const TableSql& t) {
+    const Sql has_failed = t.has(Role::attempt) ? t.attempt_number() + " > 1" : "";
+    return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
+}
+
 std::string random_slot(const TableSql& t) {
-    if (&t.dialect == &sqlite_dialect()) return "2 + abs(random() / 2)";
-    return t.dialect.returns_rows() ? "2 + floor(random() * 1e15)" : "2 + floor(rand() * 1e15)";
+    if (&t.dialect == &sqlite_dialect()) return "3 + abs(random() / 2)";
+    return t.dialect.returns_rows() ? "3 + floor(random() * 1e15)" : "3 + floor(rand() * 1e15)";
 }
 
 // IS TRUE keeps this a lookup by id.
@@ -150,8 +158,8 @@ Sql last_slot(const TableSql& t) {
     const Sql key = conjunction(
         {t.equals(Role::unique_key, {Parameter::data, false}),
          in_key_queue(t, {Parameter::queue, false})});
-    return "COALESCE((SELECT 1 FROM " + t.name + " AS rowq_deferred" +
-           where_in_slots(t, 1, 1, key) + " LIMIT 1), 0)";
+    return "COALESCE((SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
+           where_in_slots(t, 1, 2, key) + " LIMIT 1), 0)";
 }
 
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
@@ -177,7 +185,7 @@ Statement select_existing_jobs(
                "), " + has_ended(t) + " OR " + cancelled + " FROM " +
                t.hinted(find_unique_index(t)) +
                where_in_slots(
-                   t, only_deferred ? 1 : 0, 1,
+                   t, only_deferred ? 1 : 0, 2,
                    conjunction({matches, in_key_queue(t, Parameter::queue)}));
     };
     if (as_ranges) return t.statement(select("(" + separated(list, " OR ") + ")"));
@@ -213,10 +221,13 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
           t,
           separated({t.id, t.column(Role::unique_key), key_queue_of_row(t), key_holder(t)}, ", "),
           key_holder(t, "NOT " + gives_up_key(t)) + " IS NULL")),
+      replacing(select_deferred(
+          t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
+          slot_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
       remove(t.statement("DELETE FROM " + t.name + where_job(t))),
       try_lock(t.statement(
           "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
-      set_aside(set_slot(t, random_slot(t), where_job(t, slot_of(t) + " = 1"))),
+      set_aside(set_slot(t, random_slot(t), where_job(t, slot_of(t) + " > 0"))),
       release(set_slot(t, "NULL", where_job(t, gives_up_key(t)))),
       promote(set_slot(t, "0", where_job(t, slot_of(t) + " > 0"))) {}
 

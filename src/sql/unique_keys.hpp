@@ -5,7 +5,8 @@
 //   NULL       the job has no key, or has ended
 //   0          the job holds its key
 //   1          the job is deferred until it can move to slot 0
-//   2 or more  likewise, but pushes ignore it; random, so that a redrive meets no conflict
+//   2          likewise, and it replaces the job in slot 0 if that fails
+//   3 or more  like 1, but pushes ignore it; random, so that a redrive meets no conflict
 #pragma once
 
 #include "sql/control_tables.hpp"
@@ -34,7 +35,7 @@ inline constexpr std::size_t max_unique_key_bytes = 255;
 // The slot in which a new job conflicts with the last job of its key, which is a Parameter::data.
 [[nodiscard]] Sql last_slot(const TableSql& t);
 
-// Selects the jobs in slots 0 and 1 of `keys` in Parameter::queue: the id, key and slot, whether the
+// Selects the jobs in slots 0 to 2 of `keys` in Parameter::queue: the id, key and slot, whether the
 // job is leased, and whether it has ended or is being cancelled.
 [[nodiscard]] Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
@@ -51,11 +52,12 @@ struct UniqueJobSql {
     Statement take_write_lock; // SQLite; changes nothing
     // These read the subscription's deferred jobs. `promotable` selects the id, key and queue of up to
     // Parameter::limit that can take their key, and the ended job that is still in slot 0, or NULL.
-    Statement any_deferred, promotable;
+    // `replacing` selects the id and key of those in slot 2, and the failed job that each replaces.
+    Statement any_deferred, promotable, replacing;
     // These are about the job Parameter::id.
     Statement remove;
     Statement try_lock;  // selects a row unless another session has locked it
-    Statement set_aside; // frees slot 1, but leaves the job deferred
+    Statement set_aside; // frees slot 1 or 2, but leaves the job deferred
     Statement release;   // frees the slot of a job that has ended
     Statement promote;   // moves a deferred job to slot 0
 };

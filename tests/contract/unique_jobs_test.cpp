@@ -272,6 +272,24 @@ TEST_P(UniqueJobs, replace_removes_a_failing_job_and_the_one_deferred_behind_it)
     EXPECT_EQ(drain(jobs()), Texts{"corrected"});
 }
 
+TEST_P(UniqueJobs, replace_during_a_run_removes_the_job_once_it_has_failed) {
+    Gate gate;
+    push("bad");
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [&](const std::string& payload) {
+        gate.wait();
+        return payload == "bad" ? retry_after(1h) : ack();
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    const auto corrected = push("corrected", OnConflict::replace);
+    EXPECT_EQ(push("again"), (PushResult{corrected.id, duplicate}));
+    gate.open();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(count(), 0);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
 TEST_P(UniqueJobs, retrying_a_queue_does_not_release_a_deferred_job) {
     add_pair();
     Admin(*pushing, jobs()).retry_now({.queue = "q"});

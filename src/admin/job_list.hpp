@@ -1,4 +1,4 @@
-// Lists jobs page by page, with a bounded amount of work per page.
+// Finds, lists and groups jobs, with a bounded amount of work per call.
 #pragma once
 
 #include "admin/job_tables.hpp"

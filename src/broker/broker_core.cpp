@@ -303,6 +303,7 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
 } catch (...) {
     agents_.clear();
     timeouts_.clear();
+    key_upkeep_.clear();
     throw;
 }
 

@@ -141,7 +141,7 @@ private:
             calls, {}, [](const db::Call& call) { return as_text(call.parameters[1]); });
         return std::ranges::count(queue_.database.write(calls, limits_), 1, &db::Result::affected);
     } catch (const Error& error) {
-        if (!control::is_unavailable(error)) throw;
+        if (!control::is_unavailable(error) && !is_contention(error)) throw;
         return 0;
     }
 

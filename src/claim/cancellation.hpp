@@ -1,4 +1,4 @@
-// Notifies a handler that it should stop or that its claim is lost.
+// Notifies a handler that it should stop or that its claim is lost, and marks such callbacks.
 #pragma once
 
 #include <atomic>

@@ -41,6 +41,9 @@ SchedulerConfig scheduler_config(
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.serializes_keys(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
+        // Otherwise a job that fails its batches would kill the heads of other groups.
+        .unshared_attempt =
+            queue.table.fifo() && options.max_attempts > 1 ? *options.max_attempts : 0,
         .drains = options.drain,
         .pulled = options.inbox != nullptr,
         .terms = terms,

@@ -293,7 +293,9 @@ std::size_t Scheduler::admit_jobs(
 std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time now) {
     if (limit == 0) return 0;
     std::size_t size = 0;
-    while (size < limit && !poison_.is_last_attempt(jobs[size]->attempt())) ++size;
+    while (size < limit && !poison_.is_last_attempt(jobs[size]->attempt()) &&
+           jobs[size]->attempt() != config_.unshared_attempt)
+        ++size;
     size = std::max<std::size_t>(size, 1);
     next_batch_size_ = size < jobs.size() ? 1 : std::min(config_.batch_size, next_batch_size_ * 2);
 

@@ -1,4 +1,4 @@
-// Transparent retries after deadlocks and serialization failures.
+// Transparent retries after deadlocks, serialization failures and moves between partitions.
 #pragma once
 
 #include "base/backoff.hpp"

@@ -32,7 +32,8 @@ private:
     }
     void command(std::string_view text) override { client_.execute(std::string(text), {}); }
     [[nodiscard]] bool is_atomic(std::span<const Call> calls) const override {
-        return calls.size() == 1 || (kind_ == Kind::postgres && in_transaction());
+        return calls.size() + notifications.size() == 1 ||
+               (kind_ == Kind::postgres && in_transaction());
     }
     Result send(const Call& call);
     [[nodiscard]] std::string rewritten(const Call& call, std::vector<Value>& values) const;

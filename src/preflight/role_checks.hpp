@@ -1,4 +1,4 @@
-// Checks the options of column roles against the columns, in the same way for every database.
+// Checks column roles against the columns and their contents, in the same way for every database.
 #pragma once
 
 #include "db/database.hpp"

@@ -94,7 +94,7 @@ Inserts::Chunk Inserts::chunk(
         written.values = values;
         inputs.now = clock.now();
         inputs.due_at = inputs.now + options.delay.value_or(std::chrono::microseconds{0});
-        if (options.due_at) inputs.due_at = *options.due_at + std::chrono::microseconds(next);
+        if (options.due_at) inputs.due_at = *options.due_at + std::chrono::microseconds(index);
         inputs.due_at = due_time.round_due_time(inputs.due_at, inputs.now);
         auto row = query::bind(*single_row, inputs);
         for (const auto& value : row.parameters) bytes += size_of(value);

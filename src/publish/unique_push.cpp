@@ -52,7 +52,6 @@ private:
         std::size_t index;         // of the job that represents the key
         std::optional<Id> id = {}; // set once the key is dealt with
         PushOutcome outcome = PushOutcome::inserted;
-        bool changed = false; // since this round read it
         std::vector<const ExistingJob*> existing = {};
     };
     using Jobs = std::vector<ExistingJob>;
@@ -63,7 +62,7 @@ private:
     void observe_windows(db::Transaction& in);
     [[nodiscard]] Jobs find_existing(db::Transaction& in, bool is_first) const;
     void decode(const db::Result& rows, Jobs& jobs) const;
-    void lock_waiting(db::Transaction& in, Jobs& jobs);
+    [[nodiscard]] bool lock_waiting(db::Transaction& in, Jobs& jobs);
     [[nodiscard]] std::vector<ExistingJob*> fail_to_lock(
         db::Transaction& in, const std::vector<ExistingJob*>& jobs, bool skips) const;
     void find_claimed(db::Transaction& in, Jobs& jobs, bool by_row_lock);
@@ -89,6 +88,10 @@ private:
     const bool is_sqlite_ = database_.kind() == db::Kind::sqlite;
     // On SQLite, the transaction that has the write lock sees the latest state.
     const bool asks_broker_ = transaction_.is_callers && !is_sqlite_;
+    // An insert that skips conflicts finds the jobs in slot 0 more cheaply than a read. But a job
+    // that is then deferred is inserted after the others, so this is only for jobs without an order.
+    const bool insert_finds_holders_ =
+        keeps_ && !is_mysql_ && !asks_broker_ && !t_.table.fifo() && !options_.push.partition_key;
     std::map<std::string_view, Entry> entries_;
     std::set<std::pair<Id, bool>> missed_; // the jobs, and their slots, that could not be locked
     std::optional<control::ClaimGuard> guard_; // holds SQLite's file locks until the commit
@@ -167,7 +170,7 @@ db::Results UniquePush::work(db::Transaction& in) {
                 "the transaction",
                 {.retryable = true, .cause = ErrorCause::conflict});
         auto jobs = find_existing(in, round == 0);
-        lock_waiting(in, jobs);
+        if (!lock_waiting(in, jobs)) continue;
         const auto rows = apply_policy(in, jobs);
         // On MySQL, an insert that succeeds has inserted all its rows.
         if (insert(in, rows, is_mysql_ && !has_window_ && rows.size() == pending_keys().size()))
@@ -228,8 +231,7 @@ UniquePush::Jobs UniquePush::find_existing(db::Transaction& in, bool is_first) c
         };
         // At SERIALIZABLE, MySQL locks what it reads, so the first round spares running jobs.
         if (asks_broker_ && !(is_first && keeps_)) read(false, is_first && is_mysql_, callers);
-        // Where an insert skips conflicts, it finds the jobs in slot 0 more cheaply.
-        read(asks_broker_, is_first && keeps_ && !is_mysql_ && !asks_broker_, jobs);
+        read(asks_broker_, is_first && insert_finds_holders_, jobs);
     }
     std::set<Id> committed;
     for (const auto& job : jobs) committed.insert(job.id);
@@ -257,23 +259,25 @@ void UniquePush::decode(const db::Result& rows, Jobs& jobs) const {
     }
 }
 
-// Afterwards, a job that is neither running nor gone cannot start before the commit.
-void UniquePush::lock_waiting(db::Transaction& in, Jobs& jobs) {
+// Afterwards, a job that is neither running nor gone cannot start before the commit. Returns false
+// if a job has changed. All keys then wait for the next round, so that the jobs keep their order.
+bool UniquePush::lock_waiting(db::Transaction& in, Jobs& jobs) {
     const bool by_row_lock = t_.uses(ClaimStrategy::row_lock) && !is_sqlite_;
     if (asks_broker_) find_claimed(in, jobs, by_row_lock);
     std::vector<ExistingJob*> wanted;
     for (auto& job : jobs) {
         if (job.only_callers || (!keeps_ && !job.running && !job.ending)) wanted.push_back(&job);
     }
+    const auto missed_before = missed_.size();
     for (auto* job : fail_to_lock(in, wanted, by_row_lock)) {
-        if (missed_.emplace(job->id, job->deferred).second)
-            entries_.at(job->key).changed = true;
-        else if (job->deferred || job->only_callers)
+        missed_.emplace(job->id, job->deferred);
+        if (job->deferred || job->only_callers)
             job->gone = true;
         else
             job->running = true;
     }
     if (!by_row_lock) find_claimed(in, jobs, false);
+    return missed_.size() == missed_before;
 }
 
 // Returns the jobs that it could not lock. With `skips`, it waits for no job that may be running.
@@ -333,7 +337,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
     std::vector<Inserts::KeyedRow> rows;
     for (auto& [key, entry] : entries_) {
         const auto existing = std::exchange(entry.existing, {});
-        if (std::exchange(entry.changed, false) || entry.id) continue;
+        if (entry.id) continue;
         int slot = 0;
         for (const auto* job : existing) {
             if (job->ending && job->deferred) {
@@ -413,9 +417,8 @@ UniqueTable UniqueTable::open(db::Kind kind, const Table& table, const Read& rea
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "unique jobs need two columns and a unique index, which a partitioned table can have "
-                "only if it is partitioned by queue: repeat \"rowq init\" with --unique-keys, or for "
-                "a table of your own: {}",
+                "unique jobs need two columns and a unique index: repeat \"rowq init\" with "
+                "--unique-keys, or for a table of your own (partitioned by queue, if at all): {}",
                 fmt::join(steps, "; ")));
     }
     const auto found = read(control.locate(sql::requests_table));

@@ -1,4 +1,4 @@
-// Interprets the type names that the catalog of any supported database reports.
+// Interprets the type names in a catalog, and checks that they suit their columns' roles.
 #pragma once
 
 #include "sql/catalog.hpp"

@@ -1,4 +1,4 @@
-// A table's jobs as rowq::Admin shows them: the states of job_states.hpp, corrected for dead letters
+// A table's jobs as rowq::Admin shows them: the states of their rows, corrected for dead letters
 // and heartbeats.
 #pragma once
 

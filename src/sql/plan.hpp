@@ -143,7 +143,7 @@ struct AdvisoryPlan {
     std::variant<TryEachKey, FilterFreeKeys> method;
     Statement unlock;
     std::optional<TwoSteps> two_steps = {};   // set if the table has an attempt column
-    bool rows_can_move = false;               // see db/moved_rows.hpp
+    bool rows_can_move = false;               // see db/conflict_retry.hpp
     std::optional<Statement> unlock_all = {}; // set if rows can move, except for custom locks
 };
 

@@ -113,10 +113,10 @@ Sql set_requeued(const TableSql& t) {
 }
 
 // With a status, the columns locked_at and locked_by go on recording when and where the job ran.
-Sql set_finished(const TableSql& t, Status status) {
+Sql set_finished(const TableSql& t, Status status, bool may_block) {
     const Role marker = status == Status::done ? Role::processed_at : Role::failed_at;
     // A dead job that blocks its FIFO group keeps its key, so that it is first again after a redrive.
-    const bool keeps_key = status == Status::dead && t.table.dead_head_blocks();
+    const bool keeps_key = status == Status::dead && (may_block || t.table.dead_head_blocks());
     const Sql slot =
         keeps_key ? "CASE WHEN " + t.equals(Role::unique_slot, "0") + " THEN 0 END" : "NULL";
     const Sql ended = separated(

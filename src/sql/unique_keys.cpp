@@ -1,5 +1,7 @@
 #include "sql/unique_keys.hpp"
 
+#include "sql/column_types.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -72,7 +74,10 @@ Sql waits_for_retry(const TableSql& t) {
     return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
 }
 
-std::string random_slot(const TableSql& t) {
+// A slot above 2 that no other job has. Larger slots are promoted first, and go to smaller ids.
+std::string own_slot(const TableSql& t) {
+    if (const auto* id = t.find(Role::id); id != nullptr && is_integer(*id))
+        return "4000000000000000003 - " + t.id + " % 4000000000000000000";
     if (&t.dialect == &sqlite_dialect()) return "3 + abs(random() / 2)";
     return t.dialect.returns_rows() ? "3 + floor(random() * 1e15)" : "3 + floor(rand() * 1e15)";
 }
@@ -151,15 +156,17 @@ Sql waits_for_no_later_job(const TableSql& t) {
 
 Sql redriven_slot(const TableSql& t, bool moves) {
     return "CASE" + (moves ? "" : " WHEN " + slot_of(t) + " = 0 THEN 0") + " WHEN " +
-           t.column(Role::unique_key) + " IS NOT NULL THEN " + random_slot(t) + " END";
+           t.column(Role::unique_key) + " IS NOT NULL THEN " + own_slot(t) + " END";
 }
 
+// The lock keeps the deferred job from leaving its slot before the insert conflicts with it.
 Sql last_slot(const TableSql& t) {
+    const char* const lock = &t.dialect == &postgres_dialect() ? " FOR SHARE" : "";
     const Sql key = conjunction(
         {t.equals(Role::unique_key, {Parameter::data, false}),
          in_key_queue(t, {Parameter::queue, false})});
     return "COALESCE((SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
-           where_in_slots(t, 1, 2, key) + " LIMIT 1), 0)";
+           where_in_slots(t, 1, 2, key) + " LIMIT 1" + lock + "), 0)";
 }
 
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
@@ -227,7 +234,7 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
       remove(t.statement("DELETE FROM " + t.name + where_job(t))),
       try_lock(t.statement(
           "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
-      set_aside(set_slot(t, random_slot(t), where_job(t, slot_of(t) + " > 0"))),
+      set_aside(set_slot(t, own_slot(t), where_job(t, slot_of(t) + " > 0"))),
       release(set_slot(t, "NULL", where_job(t, gives_up_key(t)))),
       promote(set_slot(t, "0", where_job(t, slot_of(t) + " > 0"))) {}
 

@@ -6,7 +6,7 @@
 //   0          the job holds its key
 //   1          the job is deferred until it can move to slot 0
 //   2          likewise, and it replaces the job in slot 0 if that fails
-//   3 or more  like 1, but pushes ignore it; random, so that a redrive meets no conflict
+//   3 or more  like 1, but pushes ignore it; one per job, so that a redrive meets no conflict
 #pragma once
 
 #include "sql/control_tables.hpp"

@@ -150,7 +150,7 @@ TEST_P(BenchOnPostgres, skips_a_strategy_that_a_pooler_rules_out) {
     const auto ended = run(command + " --claim lease");
     EXPECT_EQ(ended.status, 0) << ended.err;
     expect_text(ended.out, "\nlease ");
-    expect_text(ended.out, "advisory was skipped: advisory locks need a dedicated session");
+    expect_text(ended.out, "advisory was skipped: the advisory strategy cannot be combined");
     const auto alone = run(command + " --json");
     EXPECT_EQ(alone.status, 1);
     expect_text(nlohmann::json::parse(alone.out).at("skipped"), "transaction-pooling proxy");

@@ -173,7 +173,6 @@ TEST_P(StandardTable, refuses_other_tables_and_settings) {
              {.name = ""},
              {.lock_key = "{id}"},
              {.claim = ClaimStrategy::advisory, .fifo_order = FifoOrder::strict},
-             {.fifo_order = FifoOrder::strict, .partition_key = true},
              {.claim = ClaimStrategy::row_lock, .distributed = true}})
         EXPECT_EQ(code_of(invalid), ErrorCode::invalid_config);
     EXPECT_EQ(code_of({}), std::nullopt);

@@ -96,7 +96,8 @@ TEST_P(Scrapes, count_events_and_pass_them_on) {
 
 TEST_P(Scrapes, count_unique_pushes_and_pruned_jobs) {
     migrate(*observed);
-    const auto kept = jobs({.processed_at = true});
+    add_unique_keys(database());
+    const auto kept = jobs({.processed_at = true}).unique_key("unique_key");
     Publisher<std::string>(*observed, kept, "q").push_many_unique({{"k", "a"}, {"k", "b"}});
     EXPECT_EQ(value(R"(rowq_unique_pushes_total{table="jobs",outcome="duplicate"})"), 1);
     observed->subscribe(kept, "q", [](const std::string&) {}).keep_done(0s);

@@ -113,6 +113,17 @@ ROWQ_CASES(OrderedBatches, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
+TEST_P(OrderedBatches, a_job_that_fails_its_batches_kills_no_head_of_another_key) {
+    add_keys("abc");
+    auto worker = broker();
+    const auto fail_with_job_2 = [](Payloads, Batch batch) {
+        return std::ranges::count(batch, 2, number) > 0 ? retry() : ack();
+    };
+    subscribe(worker, fail_with_job_2).max_attempts(3).dead_letter("dead").drain();
+    worker.run();
+    EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
+}
+
 TEST_P(OrderedBatches, hold_the_first_jobs_of_one_key) {
     add_keys("aaaaa");
     EXPECT_EQ(drain(handler(), 3), "[1 2 3][4 5]");

@@ -290,6 +290,26 @@ TEST_P(UniqueJobs, replace_during_a_run_removes_the_job_once_it_has_failed) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(UniqueJobs, redriven_jobs_of_a_key_run_in_the_order_of_their_pushes) {
+    insert_range(session(), 1, 6);
+    session().run("UPDATE jobs SET unique_key = 'key', failed_at = retry_after");
+    EXPECT_EQ(Admin(*pushing, jobs()).redrive(), 6);
+    EXPECT_EQ(drain(jobs()), (Texts{"1", "2", "3", "4", "5", "6"}));
+}
+
+TEST_P(UniqueJobs, a_bulk_push_keeps_its_order_while_a_job_of_its_keys_runs) {
+    Gate gate;
+    push("a");
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    const std::vector<UniqueJob<std::string>> batch{{"key", "b"}, {"other", "c"}};
+    publisher->push_many_unique(batch, {OnConflict::follow});
+    EXPECT_EQ(payloads(), (Texts{"a", "b", "c"}));
+    gate.open();
+}
+
 TEST_P(UniqueJobs, retrying_a_queue_does_not_release_a_deferred_job) {
     add_pair();
     Admin(*pushing, jobs()).retry_now({.queue = "q"});
@@ -403,6 +423,25 @@ TEST_P(UniqueJobsInOrder, strict_order_survives_deferral_and_redrive) {
     admin.cancel(1);
     EXPECT_EQ(admin.redrive({.ids = {1}}), 1);
     EXPECT_EQ(drain(table), (Texts{"a", "b", "c"}));
+}
+
+TEST_P(UniqueJobsInOrder, a_cancelled_job_keeps_its_place_in_a_strict_key) {
+    order_by_account(database());
+    const auto table = jobs({.partition_key = true});
+    Publisher<std::string> keyed(*pushing, table, "q");
+    const UniqueOptions tenant{.push = {.partition_key = "ada"}};
+    const auto first = keyed.push_unique("key", "a", tenant);
+    const Admin admin(*pushing, table);
+    admin.cancel(first.id);
+    EXPECT_EQ(keyed.push_unique("key", "b", tenant).outcome, deferred);
+    admin.redrive({.ids = {first.id}});
+    std::string seen;
+    Broker worker = broker();
+    worker.subscribe(table, "q", [&](const std::string& payload) { seen += payload; })
+        .ordered_by_key(FifoOrder::strict)
+        .drain();
+    worker.run();
+    EXPECT_EQ(seen, "ab");
 }
 
 TEST_P(UniqueJobsInOrder, a_job_that_waits_for_a_later_one_is_no_head) {

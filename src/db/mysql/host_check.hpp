@@ -1,4 +1,4 @@
-// Asks a MySQL or MariaDB server whether it accepts writes.
+// Asks a MySQL or MariaDB server whether it accepts writes, and which cluster it belongs to.
 #pragma once
 
 #include "db/connection.hpp"

@@ -15,9 +15,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Applies the settings of rowq's own connections: the SQL mode and character set that
-// append_statement() assumes, UTC for TIMESTAMP columns and column defaults, and strict mode. The
-// application's values are saved in user variables.
+// Applies the settings of rowq's own connections, for bound values and non-ASCII identifiers: their
+// character set, SQL mode and time zone. The application's values are saved in user variables.
 constexpr std::string_view apply_rowq_settings =
     "SET @rowq_mode = @@sql_mode, @rowq_zone = @@time_zone, @rowq_client = @@character_set_client, "
     "@rowq_texts = @@collation_connection, time_zone = '+00:00', character_set_client = utf8mb4, "

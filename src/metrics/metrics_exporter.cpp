@@ -23,7 +23,9 @@
 #include <utility>
 #include <vector>
 
-namespace rowq::detail::metrics { namespace {
+namespace rowq::detail::metrics {
+
+namespace {
 
 constexpr std::chrono::milliseconds max_reading_wait{200};
 
@@ -44,6 +46,38 @@ std::optional<ScheduleStats> try_schedule_stats(const Admin& admin) try {
 } catch (const std::exception&) {
     return std::nullopt;
 }
+
+// Turns the limits of a table into a bounded number of series.
+// Reports the first 200 limits. Partition keys get no series of their own.
+void collect_limits(
+    std::string_view table, std::span<const LimitStatus> limits, Families& families) {
+    constexpr std::size_t max_reported = 200;
+    for (const auto& status : limits.first(std::min(limits.size(), max_reported))) {
+        const Limit& limit = status.limit;
+        const Labels labels{
+            {"table", label_value(table)},
+            {"queue", label_value(limit.queue.empty() ? table : limit.queue)},
+            {"scope", limit.per_key ? "key" : "queue"}};
+        families.gauge(
+            {"rowq_limit_reached", "Queues or partition keys that cannot start a job now."}, labels,
+            status.reached);
+        if (limit.concurrency) {
+            families.gauge(
+                {"rowq_limit_concurrency", "Jobs that may be in flight at once."}, labels,
+                *limit.concurrency);
+            families.gauge(
+                {"rowq_limit_slots_in_use", "Concurrency slots that workers hold."}, labels,
+                status.slots_in_use);
+        }
+        if (limit.rate)
+            families.gauge(
+                {"rowq_limit_jobs_per_second", "How fast jobs may start."}, labels,
+                static_cast<double>(limit.rate->jobs) /
+                    std::chrono::duration<double>(limit.rate->period).count());
+    }
+}
+
+} // namespace
 
 // Reads the stats of a table in the background, so that a scrape never depends on the database.
 // Runs at most one reading at a time, and none unless asked. The destructor waits for it. Thread
@@ -112,37 +146,7 @@ private:
     std::shared_future<std::shared_ptr<const Reading>> in_progress_; // destroyed before admin_
 };
 
-// Turns the limits of a table into a bounded number of series.
-// Reports the first 200 limits. Partition keys get no series of their own.
-void collect_limits(
-    std::string_view table, std::span<const LimitStatus> limits, Families& families) {
-    constexpr std::size_t max_reported = 200;
-    for (const auto& status : limits.first(std::min(limits.size(), max_reported))) {
-        const Limit& limit = status.limit;
-        const Labels labels{
-            {"table", label_value(table)},
-            {"queue", label_value(limit.queue.empty() ? table : limit.queue)},
-            {"scope", limit.per_key ? "key" : "queue"}};
-        families.gauge(
-            {"rowq_limit_reached", "Queues or partition keys that cannot start a job now."}, labels,
-            status.reached);
-        if (limit.concurrency) {
-            families.gauge(
-                {"rowq_limit_concurrency", "Jobs that may be in flight at once."}, labels,
-                *limit.concurrency);
-            families.gauge(
-                {"rowq_limit_slots_in_use", "Concurrency slots that workers hold."}, labels,
-                status.slots_in_use);
-        }
-        if (limit.rate)
-            families.gauge(
-                {"rowq_limit_jobs_per_second", "How fast jobs may start."}, labels,
-                static_cast<double>(limit.rate->jobs) /
-                    std::chrono::duration<double>(limit.rate->period).count());
-    }
-}
-
-}} // namespace rowq::detail::metrics
+} // namespace rowq::detail::metrics
 
 namespace rowq {
 

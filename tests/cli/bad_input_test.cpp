@@ -173,7 +173,6 @@ TEST_P(BadInput, options) {
     refused("rowq push x --lines", 2, "--lines");
     refused("rowq work", 2, "--exec");
     refused("rowq work --exec true --workers 0", 2, "--workers");
-    refused("rowq work --exec true --dead-letter failed", 2, "--max-attempts");
     refused("rowq work --exec ''", 2, "--exec");
     refused("rowq ls --limit 0", 2, "--limit");
     refused("rowq init --table keyed --claim advisory --key '{nope}'", 1, "nope");

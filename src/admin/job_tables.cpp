@@ -1,6 +1,5 @@
 #include "admin/job_tables.hpp"
 
-#include "admin/source.hpp"
 #include "base/value_conversions.hpp"
 #include "preflight/topology.hpp"
 #include "query/bind.hpp"

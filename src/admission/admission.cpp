@@ -217,7 +217,7 @@ private:
         if (!wants_jobs()) return;
         auto front = due_keys().at_front(draft_.request.scope, request_.scope.bucket);
         searched_all_ = front.is_last;
-        add(std::move(front.keys));
+        add(front);
         if (searched_all_) return take_turns();
         bool from_first_key = false;
         for (std::size_t count = due_keys().pace(); !searched_all_ && wants_jobs();
@@ -232,13 +232,13 @@ private:
     bool search(std::size_t count) {
         const auto known = with_turns([](auto& turns) { return turns.keys(DueKeys::max_known); });
         auto found = due_keys().next(request_.scope, count, known);
-        add(std::move(found.keys));
+        add(found);
         return found.is_last;
     }
 
-    void add(std::vector<Value> keys) {
-        std::erase_if(keys, [&](const Value& key) { return exhausted_.contains(key); });
-        with_turns([&](auto& turns) { turns.add(keys); });
+    void add(DueKeys::Found& found) {
+        std::erase_if(found.keys, [&](const Value& key) { return exhausted_.contains(key); });
+        with_turns([&](auto& turns) { turns.add(found.keys, found.with_one_job); });
     }
 
     // A batch holds the jobs of one key, and counts as one job.
@@ -280,13 +280,26 @@ private:
                     draft_.order.charge(**job, reservation->second);
                 if (suspect == nullptr && (*job)->content.attempt_uncounted) suspect = &share.key;
             }
-            if (share.claimed > 0) owner_.turns_.served();
+            if (share.claimed > 0) owner_.turns_.served(share.key);
             if (!share.exhausted) continue;
             owner_.turns_.remove(share.key);
             exhausted_.insert(share.key);
         }
         // A poison suspect is released, and the isolated claim that follows must find it again.
         if (suspect != nullptr) owner_.turns_.put_first(*suspect);
+        interleave(shares);
+    }
+
+    // Spreads the jobs of each key over the claim, so that the last key does not wait for all others.
+    void interleave(std::span<const claim::KeyShare> shares) {
+        std::multimap<std::size_t, std::unique_ptr<claim::ClaimedJob>> by_place;
+        auto* job = claimed_.rows.begin();
+        for (const auto& share : shares) {
+            for (std::size_t i = 0; i < share.claimed; ++i)
+                by_place.emplace(i * request_.limit / share.limit, std::move(*job++));
+        }
+        job = claimed_.rows.begin();
+        for (auto& [place, one] : by_place) *job++ = std::move(one);
     }
 
     // Lowers each share to what its key's limit allows. Returns the index of each key's reservation.

@@ -68,6 +68,9 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
         is_due = as_integer(page.at(row, 1)) == 1;
         if (is_due) found.keys.push_back(inputs.key);
         size += as_integer(page.at(row, 2)).value_or(1);
+        // A full page may end within the jobs of its last key.
+        if (is_due && size < inputs.limit && as_bool(page.at(row, 3)) == true)
+            found.with_one_job.push_back(inputs.key);
     }
     found.is_last = size < inputs.limit;
     if (page.rows() > 0) keys_are_large_ = page.rows() == 1 && !found.is_last;

@@ -23,7 +23,8 @@ public:
 
     struct Found {
         std::vector<Value> keys;
-        bool is_last = false; // no further keys follow
+        bool is_last = false;                 // no further keys follow
+        std::vector<Value> with_one_job = {}; // some of `keys`
     };
 
     // Reads the keys of the first due jobs of the queue. If few jobs are due, that finds all keys

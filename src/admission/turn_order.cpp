@@ -7,11 +7,20 @@
 
 namespace rowq::detail::admission {
 
-void TurnOrder::add(std::span<const Value> keys) {
+void TurnOrder::add(std::span<const Value> keys, std::span<const Value> with_one_job) {
     turns_before_search_ = (keys.size() + 1) / 2;
     for (const Value& key : keys) {
         if (!entries_.contains(key)) insert(order_.end(), key);
+        entries_.at(key)->has_one_job = false;
     }
+    for (const Value& key : with_one_job) {
+        if (entries_.contains(key)) entries_.at(key)->has_one_job = true;
+    }
+}
+
+void TurnOrder::served(const Value& key) {
+    if (turns_before_search_ > 0) --turns_before_search_;
+    if (entries_.contains(key) && entries_.at(key)->has_one_job) remove(key);
 }
 
 void TurnOrder::insert(std::list<Entry>::iterator place, const Value& key) {

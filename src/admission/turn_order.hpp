@@ -33,8 +33,9 @@ public:
 
     explicit TurnOrder(Weights weights) : weights_(std::move(weights)) {}
 
-    // Adds the keys that a search has found, unless they are present.
-    void add(std::span<const Value> keys);
+    // Adds the keys that a search has found, unless they are present. Those `with_one_job` leave once
+    // they are served, which saves each an empty turn.
+    void add(std::span<const Value> keys, std::span<const Value> with_one_job = {});
     // Whether the search for keys should go on. It may find two keys per turn that got jobs, which
     // bounds the work spent on keys whose due jobs turn out to be locked.
     [[nodiscard]] bool wants_keys() const noexcept {
@@ -48,7 +49,7 @@ public:
     // of them will be found. With `one_each`, no key gets more than one job.
     [[nodiscard]] std::vector<claim::KeyShare> take(std::size_t wanted, bool one_each = false);
     // Records that a share got jobs.
-    void served() noexcept { turns_before_search_ -= turns_before_search_ > 0 ? 1 : 0; }
+    void served(const Value& key);
     // Removes a key, if it is present, because it has no more jobs to give for now.
     void remove(const Value& key);
     // Gives the next turn to this key.
@@ -58,6 +59,7 @@ private:
     struct Entry {
         Value key;
         std::size_t weight;
+        bool has_one_job = false;
     };
 
     void insert(std::list<Entry>::iterator place, const Value& key);

@@ -1,15 +1,20 @@
-// The text forms of the public enumerators, counts and ids.
+// The text forms of the public enumerators, counts, ids and rates.
 #include <rowq/admin.hpp>
 #include <rowq/fifo_order.hpp>
 #include <rowq/health.hpp>
 #include <rowq/isolation.hpp>
+#include <rowq/limit.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/unique.hpp>
 #include <rowq/value.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <string_view>
+#include <utility>
 
 namespace rowq {
 
@@ -84,6 +89,23 @@ std::string_view to_string(Isolation level) noexcept {
 std::string to_string(const Id& id) {
     if (const auto* number = std::get_if<std::int64_t>(&id)) return std::to_string(*number);
     return std::get<std::string>(id);
+}
+
+std::int64_t Rate::effective_burst() const noexcept {
+    const auto length = std::max<std::int64_t>(period.count(), 1);
+    const auto count = std::clamp<std::int64_t>(jobs, 1, max_limit);
+    return burst.value_or(std::min((count * 100 - 1) / length + 1, max_limit));
+}
+
+std::string to_string(const Rate& rate) {
+    constexpr std::array<std::pair<std::int64_t, std::string_view>, 3> units{
+        {{3'600'000, "h"}, {60'000, "m"}, {1'000, "s"}}};
+    const std::int64_t length = rate.period.count();
+    for (const auto& [size, unit] : units) {
+        if (length == size) return fmt::format("{}/{}", rate.jobs, unit);
+        if (length % size == 0) return fmt::format("{}/{}{}", rate.jobs, length / size, unit);
+    }
+    return fmt::format("{}/{}ms", rate.jobs, length);
 }
 
 } // namespace rowq

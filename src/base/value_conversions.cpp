@@ -1,10 +1,6 @@
 #include "base/value_conversions.hpp"
 
-#include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
-#include <string>
 
 namespace rowq::detail {
 

@@ -6,14 +6,12 @@
 #include "claim/cancellation.hpp"
 #include "claim/open_queue.hpp"
 #include "consume/inbox.hpp"
-#include "control/registry.hpp"
 #include "query/server_clock.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <future>
-#include <utility>
 
 namespace rowq::detail {
 

@@ -1,8 +1,5 @@
 #include "consume/scheduler.hpp"
 
-#include <algorithm>
-#include <utility>
-
 namespace rowq::detail::consume {
 
 namespace {

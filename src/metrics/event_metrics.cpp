@@ -8,7 +8,6 @@
 #include <array>
 #include <chrono>
 #include <cstddef>
-#include <mutex>
 #include <new>
 #include <optional>
 #include <utility>

@@ -3,7 +3,6 @@
 #include "sql/dialect.hpp"
 
 #include <chrono>
-#include <utility>
 #include <vector>
 
 namespace rowq::detail::notify {

@@ -1,7 +1,6 @@
 #include "sql/cancel.hpp"
 
 #include "sql/buckets.hpp"
-#include "sql/job_view.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 #include "sql/unique_keys.hpp"

@@ -11,9 +11,9 @@ namespace {
 
 Sql select_first(
     const TableSql& t, const std::string& column, const std::vector<Sql>& conditions,
-    const std::string& order) {
+    const std::string& order, const char* offset = "") {
     return "(SELECT " + column + " FROM " + t.hinted(t.claim_index().index) + where(conditions) +
-           " ORDER BY " + order + " LIMIT 1)";
+           " ORDER BY " + order + " LIMIT 1" + offset + ")";
 }
 
 // Reads the most urgent priority, which is often the only one, as an index range that ends before
@@ -64,7 +64,7 @@ Statement select_keys_of_rows(const TableSql& t, const Sql& start) {
     const Sql unknown = Sql("(") + Parameter::partition_keys + " IS NULL OR " + key + " NOT IN (" +
                         Parameter::partition_keys + t.list_suffix(Role::partition_key) + "...))";
     return t.statement(
-        "SELECT rowq_key, max(rowq_due), count(*) FROM (SELECT " + key +
+        "SELECT rowq_key, max(rowq_due), count(*), count(*) = 1 FROM (SELECT " + key +
         " AS rowq_key, CASE WHEN " + is_claimable(t) + " THEN 1 ELSE 0 END AS rowq_due FROM " +
         t.hinted(t.claim_index().index) +
         where({in_queue(t), is_pending(t), key + start, unknown}) + " ORDER BY " + key + " LIMIT " +
@@ -77,12 +77,14 @@ Statement select_keys_recursively(const TableSql& t, const Sql& start) {
     const auto first = [&](const Sql& comparison) {
         return select_first(t, key, {in_queue(t), is_pending(t), key + comparison}, key);
     };
+    const Sql second_job = select_first(
+        t, "1", {in_queue(t), is_pending(t), has_key(t, "rowq_key")}, key, " OFFSET 1");
     return t.statement(
         "WITH RECURSIVE rowq_keys(rowq_key, rowq_number) AS (SELECT " + first(start) +
         ", 1 UNION ALL SELECT " + first(" > rowq_key") +
         ", rowq_number + 1 FROM rowq_keys WHERE rowq_key IS NOT NULL AND rowq_number < " +
-        Parameter::limit + ") SELECT rowq_key, " + key_is_due(t, has_key(t, "rowq_key")) +
-        ", 1 FROM rowq_keys WHERE rowq_key IS NOT NULL");
+        Parameter::limit + ") SELECT rowq_key, " + key_is_due(t, has_key(t, "rowq_key")) + ", 1, " +
+        second_job + " IS NULL FROM rowq_keys WHERE rowq_key IS NOT NULL");
 }
 
 } // namespace

@@ -233,7 +233,8 @@ struct QueuePlan {
 struct KeySearchPlan {
     Statement front; // selects the keys of the first `limit` due jobs
     // Select the keys of pending jobs in index order, except NULL. Each row has a key, 1 if it has a
-    // due job, and its size. The sizes add up to `limit`, except on the last page.
+    // due job, its size, and whether it has only one job. The sizes add up to `limit`, except
+    // on the last page.
     Statement first_page;
     Statement next_page;                       // starts after Parameter::key
     std::optional<Statement> null_is_due = {}; // selects 1 or 0; set if the key may be NULL

@@ -17,9 +17,9 @@ class TimerQueueTest : public testing::Test {
 protected:
     static Time at(int second) { return Time(std::chrono::seconds(second)); }
 
-    void start(TimerQueue::Timer& timer, int second) {
+    void start(TimerQueue::Timer& timer, int due) {
         queue.start(timer);
-        queue.wake(timer, at(second));
+        queue.wake(timer, at(due));
     }
 
     TimerQueue::Timer first, second;

@@ -22,7 +22,7 @@ std::string letters_served(TurnOrder& order, int claims, std::size_t size = 1) {
     for (int claim = 0; claim < claims; ++claim) {
         for (const auto& share : order.take(size)) {
             jobs.append(share.limit, std::get<std::string>(share.key).front());
-            order.served();
+            order.served(share.key);
         }
     }
     return jobs;
@@ -113,6 +113,13 @@ TEST(KeyTurns, ask_for_two_keys_per_claim) {
     EXPECT_FALSE(order.wants_keys());
     EXPECT_EQ(letters_served(order, 1), "b");
     EXPECT_TRUE(order.wants_keys());
+}
+
+TEST(KeyTurns, end_with_the_only_job_of_a_key) {
+    TurnOrder order({});
+    const std::vector<Value> keys{std::string("a"), std::string("b")};
+    order.add(keys, {keys.data(), 1});
+    for (const char* expected : {"a", "b", "b"}) EXPECT_EQ(letters_served(order, 1), expected);
 }
 
 TEST(KeyTurns, make_room_when_there_are_too_many_keys) {

@@ -3,7 +3,6 @@
 #include "admin/explain/facts.hpp"
 #include "admin/explain/reasons.hpp"
 #include "admin/job_list.hpp"
-#include "admin/source.hpp"
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"

@@ -11,7 +11,6 @@
 #include <exception>
 #include <functional>
 #include <iterator>
-#include <optional>
 #include <set>
 #include <system_error>
 #include <utility>

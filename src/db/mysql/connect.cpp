@@ -16,7 +16,6 @@
 #include <cstddef>
 #include <new>
 #include <optional>
-#include <string>
 #include <utility>
 
 // Exported by Connector/C, but not declared in its headers.

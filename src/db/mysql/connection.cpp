@@ -2,16 +2,13 @@
 #include "db/mysql/connection.hpp"
 
 #include "db/deadline.hpp"
-#include "db/mysql/connect.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/text_protocol.hpp"
 
-#include <fmt/format.h>
 #include <mysqld_error.h>
 #include <poll.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
 #include <thread>
 

@@ -5,7 +5,6 @@
 #include "db/sqlite/error.hpp"
 
 #include <fmt/format.h>
-#include <sqlite3.h>
 
 #include <cmath>
 #include <cstddef>

@@ -5,9 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
-#include <memory>
 #include <semaphore>
-#include <thread>
 #include <utility>
 
 namespace rowq::detail::db {

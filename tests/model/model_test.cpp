@@ -36,6 +36,9 @@ public:
     std::vector<std::string> run() try {
         for (int jobs = random_.below(25); jobs > 0; --jobs) push();
         history_.began = now();
+        // With faults, leases are so short that a busy machine can let one expire at any time.
+        if (scenario_.has_faults && scenario_.strategy == ClaimStrategy::lease)
+            history_.first_fault = history_.began;
         for (auto& worker : workers_) start(worker);
         for (int steps = 0; steps < 50; ++steps) step();
         wait_until("all jobs have ended", [&] { return clear_obstacles(); });

@@ -98,9 +98,7 @@ SharedClaimCursor::SharedClaimCursor(
       enabled_(use != ClaimCursor::Use::never && !queue.table.serializes_keys()),
       on_due_(std::move(on_due)),
       state_(use),
-      probing_(runtime, [this](Time now) { return probe(now); }) {
-    if (enabled_ && queue.plan.probe && on_due_) probing_.start(runtime::never);
-}
+      probing_(runtime, [this](Time now) { return probe(now); }) {}
 
 SharedClaimCursor::Scan::Scan(SharedClaimCursor& cursor, const Scope& scope)
     : cursor_(cursor.enabled_ && !scope.key ? &cursor : nullptr), scope_(scope) {
@@ -126,7 +124,8 @@ void SharedClaimCursor::request_rescan() noexcept {
 void SharedClaimCursor::schedule_probe() noexcept {
     if (state_.next_probe() >= scheduled_) return;
     scheduled_ = state_.next_probe();
-    probing_.wake(scheduled_);
+    // A running broker has its timer thread, so this cannot fail.
+    if (enabled_ && queue_.plan.probe && on_due_) probing_.start(scheduled_);
 }
 
 // Reads more than one job, because the first ones may be in flight, with the bloat behind them.

@@ -161,12 +161,16 @@ Sql redriven_slot(const TableSql& t, bool moves) {
 
 // The lock keeps the deferred job from leaving its slot before the insert conflicts with it.
 Sql last_slot(const TableSql& t) {
-    const char* const lock = &t.dialect == &postgres_dialect() ? " FOR SHARE" : "";
     const Sql key = conjunction(
         {t.equals(Role::unique_key, {Parameter::data, false}),
          in_key_queue(t, {Parameter::queue, false})});
-    return "COALESCE((SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
-           where_in_slots(t, 1, 2, key) + " LIMIT 1" + lock + "), 0)";
+    const auto find = [&](int first, int last, const char* lock) {
+        return "(SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
+               where_in_slots(t, first, last, key) + " LIMIT 1" + lock + "), ";
+    };
+    if (&t.dialect == &postgres_dialect()) return "COALESCE(" + find(1, 2, " FOR SHARE") + "0)";
+    // InnoDB locks what this reads. With a list of slots, it may scan and wait for a running job.
+    return "COALESCE(" + find(1, 1, "") + find(2, 2, "") + "0)";
 }
 
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.

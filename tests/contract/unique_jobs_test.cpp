@@ -426,7 +426,7 @@ TEST_P(UniqueJobsInOrder, strict_order_survives_deferral_and_redrive) {
 }
 
 TEST_P(UniqueJobsInOrder, a_cancelled_job_keeps_its_place_in_a_strict_key) {
-    order_by_account(database());
+    require_account(database());
     const auto table = jobs({.partition_key = true});
     Publisher<std::string> keyed(*pushing, table, "q");
     const UniqueOptions tenant{.push = {.partition_key = "ada"}};

@@ -90,6 +90,7 @@ Inserts::Chunk Inserts::chunk(
             const Value key = std::string(keyed[next].key);
             const auto slot = keyed[next].slot;
             values.insert(values.end(), {key, slot ? Value(*slot) : key});
+            if (!slot) values.push_back(key); // sql::last_slot() may use it twice
         }
         written.values = values;
         inputs.now = clock.now();

@@ -25,6 +25,7 @@ struct InsertShape {
                             parameter == Parameter::status || parameter == Parameter::headers ||
                             parameter == Parameter::partition_key);
     }
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     auto operator<=>(const InsertShape&) const = default;
 };
 

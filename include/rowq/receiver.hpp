@@ -114,6 +114,7 @@ public:
     [[nodiscard]] bool closed() const { return core_.closed(); }
 
 private:
+    /// @cond
     // Names the list of this thread's call. A callback may call another receiver in the meantime.
     struct Collecting {
         explicit Collecting(std::vector<Received<T>>& jobs) noexcept
@@ -125,6 +126,7 @@ private:
         static inline thread_local std::vector<Received<T>>* current = nullptr;
         std::vector<Received<T>>* outer;
     };
+    /// @endcond
 
     static void collect(T job, Delivery delivery) {
         Collecting::current->push_back({std::move(job), std::move(delivery)});

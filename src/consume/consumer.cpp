@@ -88,7 +88,7 @@ SchedulerConfig scheduler_config(
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         // Otherwise a job that fails its batches would kill the heads of other groups.
         .unshared_attempt =
-            queue.table.fifo() && options.max_attempts > 1 ? *options.max_attempts : 0,
+            queue.table.fifo() && options.max_attempts > 1 ? options.max_attempts : std::nullopt,
         .drains = options.drain,
         .pulled = options.inbox != nullptr,
         .terms = terms,

@@ -31,7 +31,7 @@ struct SchedulerConfig {
     bool single_fifo_group = false;
     bool has_partition_keys = false; // jobs with the same key run one at a time
     bool batch_shares_transaction = false;
-    int unshared_attempt = 0; // a job on this attempt gets a batch of its own
+    std::optional<int> unshared_attempt = {}; // a job on this attempt gets a batch of its own
     bool drains = false;
     // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
     bool pulled = false;

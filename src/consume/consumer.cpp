@@ -639,10 +639,11 @@ std::size_t Consumer::release_running(Time deadline) {
     return completer_.revoke(started_jobs(), deadline);
 }
 
-// Waits for claims in progress, which a table lock may block. Server-side row and advisory locks
-// wait at most 1 s, because closing the connection frees them; a lease would stay in its row.
+// Waits for claims in progress, which a table lock may block. Closing the connection undoes a
+// server's row lock, so that gets only 1 s. A lease or a counted attempt would stay in its row.
 bool Consumer::wait_for_claims(Time deadline) {
-    if (!claims_->prefetches()) deadline = std::min(deadline, Time::clock::now() + 1s);
+    if (queue_.table.strategy() == ClaimStrategy::row_lock && !claims_->prefetches())
+        deadline = std::min(deadline, Time::clock::now() + 1s);
     Lock lock(mutex_);
     return changed_.wait_until(lock, deadline, [&] { return scheduler_.pending_claims() == 0; });
 }

@@ -74,12 +74,13 @@ ROWQ_CASES(StoppingClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
-TEST_P(StoppingClaims, blocked_claim_does_not_delay_stop) {
+TEST_P(StoppingClaims, a_blocked_claim_is_awaited_only_if_it_can_count_an_attempt) {
     Broker broker(database().url(), options().grace(1h));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
     const auto foreign = database().connect();
     lock_table(*foreign);
+    insert_range(*foreign, 1, 1);
     const std::string waiting =
         of("pg_locks JOIN pg_database d ON d.oid = database "
            "WHERE NOT granted AND datname = current_database()",
@@ -89,8 +90,10 @@ TEST_P(StoppingClaims, blocked_claim_does_not_delay_stop) {
     ASSERT_TRUE(
         eventually([&] { return session().number("SELECT count(*) FROM " + waiting) > 0; }));
     const auto stopped = std::async(std::launch::async, [&] { broker.stop(); });
-    EXPECT_EQ(stopped.wait_for(soon), std::future_status::ready);
+    EXPECT_EQ(stopped.wait_for(row_lock() ? soon : 2s) == std::future_status::ready, row_lock());
     unlock_table(*foreign);
+    stopped.wait();
+    EXPECT_EQ(count("attempt = 1"), 1);
 }
 
 TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_ack) {

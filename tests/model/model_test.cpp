@@ -99,12 +99,12 @@ private:
         if (const auto line = worker.process->line(); line != "ready")
             throw std::runtime_error("a worker did not start: " + line.value_or("no output"));
     }
-    // A shutdown abandons an advisory claim after 1 s, so a slower one counts as a fault.
+    // A shutdown gives up on the database after 3 s, so a slower one counts as a fault.
     void stop(Worker& worker) {
         const Time begin = now();
         worker.process->close_input();
         if (worker.process->wait() != 0) throw std::runtime_error("a worker has crashed");
-        if (now() - begin >= 1s / 1us) history_.first_fault = std::min(history_.first_fault, begin);
+        if (now() - begin >= 3s / 1us) history_.first_fault = std::min(history_.first_fault, begin);
     }
 
     void read_log() {

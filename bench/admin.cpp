@@ -141,7 +141,7 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
     if (innodb)
         database->session().run(rowq::detail::sql::claim_index_ddl(
             rowq::detail::sql::dialect_for(server),
-            rowq::detail::Table(rowq::detail::sql::init_description(table))));
+            rowq::detail::TableSpec(rowq::detail::sql::init_description(table))));
     const rowq::Admin admin(
         broker,
         rowq::detail::Access::make<rowq::Table<void>>(rowq::detail::sql::init_description(table)));

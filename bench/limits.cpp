@@ -101,7 +101,7 @@ double unlimited_rate(
     Stopwatch watch({.jobs = rows, .duration = options.duration});
     const auto errors = std::make_shared<ErrorCounter>();
     rowq::Broker broker(
-        url_of(*database), rowq::BrokerOptions().observer(errors).remote_control(beside_limit));
+        url_of(*database), rowq::BrokerOptions().observer(errors).use_control_tables(beside_limit));
     const auto handler = [&](const std::string&) {
         if (!watch.handle()) broker.request_stop();
     };

@@ -4,7 +4,7 @@
 //   name = "email_jobs"
 //   id = "job_id"                  # a column's name, or { column = "..", generated = false }
 //   queue = "queue"
-//   retry_after = { column = "due", generated = true }
+//   due_at = { column = "due", generated = true }
 //   locked_until = "locked_until"  # or: lock_key = "accounts-{account}"
 //   payload = "payload"
 //   fifo = true                    # run the jobs of each queue one at a time
@@ -218,7 +218,7 @@ void read_status(detail::Description& table, const std::string& name, Entry& opt
 
 void read_columns(detail::Description& table, Entry& entry) {
     for (const Role role :
-         {Role::id, Role::queue, Role::priority, Role::retry_after, Role::attempt,
+         {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt,
           Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
           Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at,
           Role::bucket, Role::unique_key}) {

@@ -54,7 +54,7 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
     const auto catalog = [&] {
         try {
             return detail::admin::read_columns(
-                *database, detail::Table(detail::sql::init_description(options)));
+                *database, detail::TableSpec(detail::sql::init_description(options)));
         } catch (const Error& error) {
             if (error.cause() != ErrorCause::file_not_found) throw;
             throw Error(
@@ -125,7 +125,7 @@ detail::Description describe(const GlobalOptions& globals, const std::string& ke
 
 std::string resolve_queue(
     const detail::Description& description, const std::optional<std::string>& given) {
-    if (detail::Table(description).has(detail::Role::queue)) return given.value_or("default");
+    if (detail::TableSpec(description).has(detail::Role::queue)) return given.value_or("default");
     if (given) throw UsageError("--queue: the table has no queue column; leave --queue out");
     return {};
 }
@@ -153,7 +153,7 @@ Route resolve_route(
     GlobalOptions with_table = globals;
     with_table.table = found.table.name();
     const auto description = describe(with_table);
-    const bool has_queues = detail::Table(description).has(detail::Role::queue);
+    const bool has_queues = detail::TableSpec(description).has(detail::Role::queue);
     return {detail::Access::make<Table<void>>(description), has_queues ? found.queue : ""};
 }
 

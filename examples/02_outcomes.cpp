@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
                           .queue("queue")
-                          .retry_after("due", rowq::generated)
+                          .due_at("due", rowq::generated)
                           .attempt("attempt", rowq::generated)
                           .failed_at("failed_at")
                           .errors("errors")

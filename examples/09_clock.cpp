@@ -21,7 +21,7 @@ private:
 
 // retry_after is not `generated`, so the publisher sets it from the broker's clock.
 constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).retry_after("due").payload("payload");
+    rowq::table("jobs").id("id", rowq::generated).due_at("due").payload("payload");
 
 int main() {
     support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, due TEXT NOT NULL,"

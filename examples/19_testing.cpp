@@ -14,7 +14,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to)
 constexpr auto emails = rowq::table("emails")
                             .id("id", rowq::generated)
                             .queue("queue")
-                            .retry_after("retry_after", rowq::generated)
+                            .due_at("retry_after", rowq::generated)
                             .payload("payload");
 
 // The production code under test: new users get a reminder one day later.

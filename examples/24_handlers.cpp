@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .retry_after("retry_after")
+                          .due_at("retry_after")
                           .attempt("attempt", rowq::generated)
                           .failed_at("failed_at")
                           .last_error("last_error")

@@ -26,7 +26,7 @@ id = "id"
 partition_key = "account"
 payload = "payload"
 attempt = "attempt"
-retry_after = "retry_after"
+due_at = "retry_after"
 failed_at = "failed_at"
 last_error = "last_error"
 

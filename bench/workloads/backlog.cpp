@@ -74,7 +74,7 @@ std::unique_ptr<TestDatabase> database_for(
             "SELECT i, '{1}', '{1}', 'done', 'work' FROM n",
             finished, "2019-01-01 00:00:00.000000",
             backlog.has_status ? "started_at, status" : "processed_at, account"));
-    const detail::Table table(detail::Access::description(table_for(run, backlog)));
+    const detail::TableSpec table(detail::Access::description(table_for(run, backlog)));
     session.run(detail::sql::claim_index_ddl(detail::sql::dialect_for(run.server), table));
     return database;
 }

@@ -204,7 +204,7 @@ private:
                  "next_run_at", "run_after", "retry_at", "due_at", "not_before", "visible_at",
                  "execute_at"},
                 holds_time))
-            add_time("retry_after", *c, "When the job is due.");
+            add_time("due_at", *c, "When the job is due.");
         created_ = take(
             {"created_at", "inserted_at", "enqueued_at", "occurred_at", "occurred_on", "created",
              "created_on", "timestamp", "ts"},
@@ -290,7 +290,7 @@ private:
         if (framework_ == &laravel)
             proposal_.settings.push_back(
                 {"order_by", survey_.id().name, "Due jobs run in the same order as in Laravel."});
-        if (is_integer(survey_.id()) || has("retry_after")) return;
+        if (is_integer(survey_.id()) || has("due_at")) return;
         const auto* order =
             take({"seq", "sequence", "sequence_number", "seq_no", "position"}, is_integer);
         for (const auto& column : survey_.catalog().columns) {

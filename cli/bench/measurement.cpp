@@ -69,7 +69,7 @@ Measurement::Measurement(
       progress_(progress),
       result_{.claim = std::move(claim)} {
     settings_.jobs = jobs_within(settings.jobs, settings.payload_size, max_step_bytes);
-    options_.remote_control(false).clock(database_clock).grace(std::chrono::seconds(1));
+    options_.use_control_tables(false).clock(database_clock).grace(std::chrono::seconds(1));
 }
 
 Result Measurement::run() {

@@ -19,7 +19,7 @@ struct AdoptCommand {
 };
 
 // Says what workers will do where the table lacks a column.
-void explain_missing_roles(const detail::Table& table, std::vector<std::string>& notes) {
+void explain_missing_roles(const detail::TableSpec& table, std::vector<std::string>& notes) {
     if (!table.keeps_done_jobs())
         notes.emplace_back(
             "GUESS: every row is a job, and is DELETED after it has run. If a column marks finished "
@@ -36,7 +36,7 @@ void explain_missing_roles(const detail::Table& table, std::vector<std::string>&
 
 // Loads the proposal as a worker would, and adds what the worker's startup checks would report.
 void review(Proposal& proposal, const detail::admin::TableSurvey& survey) {
-    const detail::Table table(
+    const detail::TableSpec table(
         parse_config(format_toml(proposal), "the proposed description").tables.at(proposal.table));
     const auto& dialect = detail::sql::dialect_for(survey.kind());
     explain_missing_roles(table, proposal.notes);

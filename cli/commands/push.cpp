@@ -165,7 +165,7 @@ PushOptions push_options(const PushCommand& command) {
     }
 }
 
-void set_partition_key(PushOptions& options, const detail::Table& table, const std::string& key) {
+void set_partition_key(PushOptions& options, const detail::TableSpec& table, const std::string& key) {
     if (!table.keyed())
         throw UsageError("--partition-key: the table's description has no partition_key column");
     if (!options.columns.emplace(table.column(detail::Role::partition_key), key).second)
@@ -173,7 +173,7 @@ void set_partition_key(PushOptions& options, const detail::Table& table, const s
 }
 
 // If the queue column is also a header column, its header can take the place of --queue.
-std::string push_queue(const PushCommand& command, const detail::Table& table, std::string queue) {
+std::string push_queue(const PushCommand& command, const detail::TableSpec& table, std::string queue) {
     if (command.queue || command.route) return queue;
     for (const auto& header : command.headers) {
         const auto [name, value] = split_assignment("--header", header);
@@ -193,7 +193,7 @@ std::string single_job(const PushCommand& command, bool is_row) {
 }
 
 // Called only after the insert has failed, because a trigger might have filled the columns.
-void report_missing_columns(const detail::Table& table, const std::vector<std::string>& missing) {
+void report_missing_columns(const detail::TableSpec& table, const std::vector<std::string>& missing) {
     if (missing.empty()) return;
     const bool lacks_id = std::ranges::count(missing, table.column(detail::Role::id)) > 0;
     throw Error(
@@ -218,7 +218,7 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     auto options = push_options(command);
     auto unique = unique_options(command);
     const auto route = resolve_route(globals, command.route, command.queue);
-    const detail::Table table(detail::Access::description(route.table));
+    const detail::TableSpec table(detail::Access::description(route.table));
     const bool is_row = !table.has(detail::Role::payload);
     if (command.partition_key) set_partition_key(options, table, *command.partition_key);
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();

@@ -35,7 +35,7 @@ detail::JsonMembers sorted_row_members(std::string_view row, std::size_t index) 
 
 PushTarget::PushTarget(detail::db::Database& database, const detail::Description& description)
     : description_(description),
-      catalog_(detail::admin::checked_columns(database, detail::Table(description))) {
+      catalog_(detail::admin::checked_columns(database, detail::TableSpec(description))) {
     const auto& dialect = detail::sql::dialect_for(database.kind());
     for (auto& column : std::span(description_.columns).first(description_.count))
         complete(column, dialect);
@@ -90,7 +90,7 @@ Value PushTarget::convert(const std::string& name, Value value) const {
 }
 
 void PushTarget::bind_members(std::string_view first_row) {
-    const detail::Table table(description_);
+    const detail::TableSpec table(description_);
     for (const auto& member : sorted_row_members(first_row, 0)) {
         keys_.push_back(find(member.name).name);
         const auto* described = table.find_named(member.name);

@@ -18,7 +18,7 @@ struct RedriveCommand {
     BulkRun bulk;
 };
 
-void check_source_and_destination(const RedriveCommand& command, const detail::Table& table) {
+void check_source_and_destination(const RedriveCommand& command, const detail::TableSpec& table) {
     const std::string& from = command.jobs.dead_letter;
     const bool has_queues = table.has(detail::Role::queue);
     if (from.empty() && !table.has_dead_state())
@@ -64,7 +64,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const JobSelection& jobs = command.jobs;
     const auto description = describe(globals);
     static_cast<void>(resolve_queue(description, jobs.queue));
-    check_source_and_destination(command, detail::Table(description));
+    check_source_and_destination(command, detail::TableSpec(description));
     const AdminSession session(globals, {jobs.dead_letter});
     const auto table = session.admin.info();
     auto filter = jobs.filter();

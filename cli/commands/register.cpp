@@ -52,7 +52,7 @@ void run_register(const GlobalOptions& globals, const RegisterCommand& command) 
     if (command.remove) {
         detail::control::unregister_table(schema);
     } else if (!command.show) {
-        detail::Table table(description_to_register(globals, command.claim));
+        detail::TableSpec table(description_to_register(globals, command.claim));
         // --replace requires that the table's workers have been stopped.
         if (command.claim.needs_default_key())
             table.set_lock_key(detail::control::default_lock_key(schema, command.replace));

@@ -30,7 +30,7 @@ void show_field(const std::string& label, std::size_t width, std::string_view te
     print_line(detail::printable(lines));
 }
 
-void show_as_text(const JobDetails& job, const detail::Table& table, Timestamp now) {
+void show_as_text(const JobDetails& job, const detail::TableSpec& table, Timestamp now) {
     const auto& row = job.job;
     std::size_t width = std::string_view("attempt").size();
     for (const auto& column : job.columns) width = std::max(width, column.first.size());
@@ -57,7 +57,7 @@ void show_as_text(const JobDetails& job, const detail::Table& table, Timestamp n
 }
 
 void run(const GlobalOptions& globals, const ShowCommand& command) {
-    const detail::Table table(describe(globals));
+    const detail::TableSpec table(describe(globals));
     const AdminSession session(globals, {command.jobs.dead_letter});
     const auto job = session.admin.find(command.id);
     if (!job)

@@ -37,7 +37,7 @@ std::vector<WorkSubscription> from_command_line(
     if (command.fifo || options.fifo_all || (options.fifo_order && !options.ordered_by_key))
         enable_fifo(description, options.fifo_order);
     if (options.max_attempts && options.dead_letter.empty() &&
-        !detail::Table(description).has_dead_state())
+        !detail::TableSpec(description).has_dead_state())
         throw UsageError(
             "--max-attempts needs --dead-letter, because the table has no failed_at column or dead status");
     std::vector<WorkSubscription> subscriptions;
@@ -82,7 +82,7 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals, bool drain
 // Makes the subscription deliver whole rows if it asks for them or the table has no payload.
 WorkSubscription with_input_format(WorkSubscription work) {
     auto description = detail::Access::description(work.route.table);
-    if (!detail::Table(description).has(detail::Role::payload)) work.options.row_json = true;
+    if (!detail::TableSpec(description).has(detail::Role::payload)) work.options.row_json = true;
     description.row_json = work.options.row_json;
     if (work.options.post.url && work.options.sql.fetch.empty())
         post::add_creation_time_header(description);
@@ -117,7 +117,7 @@ Subscription subscribe(Broker& broker, const WorkSubscription& work, const Shell
 Subscription subscribe_to_post(
     Broker& broker, const WorkSubscription& work, const WorkCommand& command,
     const std::shared_ptr<WorkObserver>& observer) {
-    const detail::Table table(detail::Access::description(work.route.table));
+    const detail::TableSpec table(detail::Access::description(work.route.table));
     if (!table.has_dead_state() && work.options.dead_letter.empty())
         throw UsageError(fmt::format(
             "{} has no failed_at column or dead status to keep the jobs that the server rejects: "
@@ -151,7 +151,7 @@ void add_subscription(
     const auto& options = work.options;
     if (options.timeout == 0ms)
         throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");
-    const detail::Table table(detail::Access::description(work.route.table));
+    const detail::TableSpec table(detail::Access::description(work.route.table));
     const ShellHandler shell(
         watchdog, {.text = options.exec,
                    .grace = command.grace,

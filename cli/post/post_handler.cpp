@@ -174,7 +174,7 @@ Outcome PostHandler::on_failure(const std::exception& error, const Delivery& del
 }
 
 void add_creation_time_header(detail::Description& description) {
-    const detail::Table table(description);
+    const detail::TableSpec table(description);
     if (!table.has(detail::Role::created_at)) return;
     const std::string& column = table.column(detail::Role::created_at);
     if (!table.is_header_column(column))

@@ -94,7 +94,7 @@ struct TableInfo {
     std::string dead_letter = {};    ///< see AdminOptions::dead_letter
     Timestamp now = {};              ///< the database's time
     bool has_queues = false;         ///< the table has a queue column
-    bool has_due_times = false;      ///< the table has a `retry_after` column
+    bool has_due_times = false;      ///< the table has a `due_at` column
     bool has_dead_state = false;     ///< the table has `failed_at` or a dead status
     bool keeps_done_jobs = false;    ///< an ack marks the row instead of deleting it
     bool records_errors = false;     ///< the table has `errors` or `last_error`
@@ -165,7 +165,7 @@ public:
     /// Limits a queue across all processes, within 2 s and until remove_limit(). Replaces the limit
     /// with the same `queue` and `per_key`. Running jobs finish. Needs the control tables.
     ///
-    /// Brokers with `remote_control(false)` ignore [limits](docs/limits.md).
+    /// Brokers with `use_control_tables(false)` ignore [limits](docs/limits.md).
     void set_limit(const Limit& limit) const;
 
     /// Like set_limit(), for a program's startup. Does nothing if the limit exists and was last

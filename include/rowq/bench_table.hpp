@@ -16,7 +16,7 @@ namespace rowq {
 /// An empty table with the layout of `rowq init`, which exists until it is dropped.
 ///
 /// Its name is `rowq_bench_`, the time in UTC and a random number. It is not registered, and its
-/// lock keys match no other table's. Turn BrokerOptions::remote_control() off in the brokers that
+/// lock keys match no other table's. Turn BrokerOptions::use_control_tables() off in the brokers that
 /// use it, so that they write nothing to the control tables.
 ///
 /// On SQLite, the table is in a new database, in a directory of that name beside the given file.

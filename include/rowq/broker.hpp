@@ -36,7 +36,7 @@ struct BrokerConfig {
     std::function<void(NewConnection&)> on_connect;
     std::function<std::string()> password;
     std::vector<std::shared_ptr<Middleware>> middleware;
-    bool remote_control = true;
+    bool use_control_tables = true;
 };
 } // namespace detail
 
@@ -101,8 +101,8 @@ public:
     ///
     /// If off, it ignores pauses, limits and cancel requests, runs no schedules, and writes no
     /// heartbeats or counters, so Admin does not see it. The registration is checked either way.
-    BrokerOptions& remote_control(bool on) {
-        config_.remote_control = on;
+    BrokerOptions& use_control_tables(bool on) {
+        config_.use_control_tables = on;
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.
@@ -197,7 +197,7 @@ public:
     /// @param url The connection URL: `postgresql://user@host/db` (with any libpq options and
     ///   multiple hosts), `mysql://user@host/db`, `mariadb://user@host/db`, `sqlite:path` or
     ///   `sqlite::memory:`.
-    /// @throws Error `connect` for a malformed URL, `dialect` if this build lacks the driver,
+    /// @throws Error `connect` for a malformed URL, `missing_driver` if this build lacks the driver,
     ///   `invalid_config` for invalid options.
     explicit Broker(std::string_view url, const BrokerOptions& options = {});
     /// Moves a broker, even a running one. The source can then only be destroyed or assigned to.

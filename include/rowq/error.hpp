@@ -17,14 +17,14 @@ enum class ErrorCode {
     connect,            ///< cannot connect: bad URL or password, refused, or timed out
     schema,             ///< a table, column or type is not as described
     invalid_config,     ///< a table description or option is invalid
-    dialect,            ///< this build has no driver for the database
+    missing_driver,            ///< this build has no driver for the database
     server_too_old,     ///< the message names the actual and the required version
     already_subscribed, ///< a second subscription for the same queue in one broker
     database,           ///< the database refused or failed a statement
     lease_lost,         ///< the lease was taken over or released; nothing was changed
     lock_lost,          ///< the row or advisory lock was lost; nothing was changed
     batch_rolled_back,  ///< a batch was rolled back as a whole; nothing was changed
-    transaction_held,   ///< a Tx was moved from, or kept beyond its handler
+    transaction_escaped,   ///< a Tx was moved from, or kept beyond its handler
     listen,             ///< the LISTEN connection cannot receive notifications
     publish,            ///< the database rejected a push; no job was written
     header,             ///< the headers are not a JSON object

@@ -69,7 +69,7 @@ struct Event {
     const Error* error = nullptr;       ///< the error behind the event, if any
     const Delivery* delivery = nullptr; ///< the job of a `started` event; otherwise null
     /// The time from when the job was due until its handler started. Set in the events of a job
-    /// that has started, if the table has a `retry_after` or `created_at` column.
+    /// that has started, if the table has a `due_at` or `created_at` column.
     std::optional<std::chrono::microseconds> wait_time = {};
     /// The time from the start of the handler until its outcome, or until now if it has none yet.
     /// Set in the events of a job after `started`. A batch's jobs each get the whole time.

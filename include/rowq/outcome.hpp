@@ -54,7 +54,7 @@ private:
 /// After five immediate redeliveries of one job, each further one is delayed by 20 ms to 1 s.
 [[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Kind::retry}; }
 
-/// Retries the job after a delay. Counts towards max_attempts. Without a `retry_after` column, only
+/// Retries the job after a delay. Counts towards max_attempts. Without a `due_at` column, only
 /// this subscription observes the delay, and only until it stops.
 /// @param delay Measured from now and clamped to between zero and 100 years.
 template <class Rep, class Period>

@@ -19,11 +19,11 @@ namespace rowq {
 /// instead of the default given here.
 struct PushOptions {
     /// The time until the job is due, by the broker's clock. At most 100 years. Requires a
-    /// `retry_after` column. Default: due now.
+    /// `due_at` column. Default: due now.
     std::optional<std::chrono::microseconds> delay = {};
     /// An absolute due time, as an alternative to `delay`: from 1970 to 100 years from now. A job
     /// with a past time is due immediately, ahead of jobs due later. Jobs pushed in one call are
-    /// due one microsecond apart. Requires a `retry_after` column.
+    /// due one microsecond apart. Requires a `due_at` column.
     std::optional<Timestamp> due_at = {};
     /// Lower values are claimed first. Requires a `priority` column. Default: 0.
     std::optional<std::int64_t> priority = {};

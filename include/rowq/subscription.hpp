@@ -244,7 +244,7 @@ public:
     /// Sets the outcome for a job that cannot be decoded.
     ///
     /// By default the job is dead-lettered if dead_letter() is set or the table has a dead state,
-    /// or else retried later if the table has `retry_after`, or else reported and skipped for the
+    /// or else retried later if the table has `due_at`, or else reported and skipped for the
     /// longest backoff(). The default never deletes it.
     Subscription& on_decode_error(Outcome outcome) {
         options_->on_decode_error = outcome;

@@ -283,12 +283,12 @@ public:
     }
 
     /// Sets the timestamp column that holds the due time. Enables delayed jobs and delayed retries.
-    [[nodiscard]] constexpr Table retry_after(TimeColumn column) const {
-        return with(detail::Role::retry_after, column, false);
+    [[nodiscard]] constexpr Table due_at(TimeColumn column) const {
+        return with(detail::Role::due_at, column, false);
     }
-    /// Like retry_after(column), but a push without a due time uses the column's default.
-    [[nodiscard]] constexpr Table retry_after(TimeColumn column, Generated) const {
-        return with(detail::Role::retry_after, column, true);
+    /// Like due_at(column), but a push without a due time uses the column's default.
+    [[nodiscard]] constexpr Table due_at(TimeColumn column, Generated) const {
+        return with(detail::Role::due_at, column, true);
     }
 
     /// Sets the integer column that counts attempts from 1. NULL counts as 1. Required by
@@ -401,7 +401,7 @@ public:
 
     /// Claims due jobs of equal priority in ascending order of this column, then of their id.
     /// @param column An integer, time or text column, which may have another role too. Default: the
-    ///   retry_after() column, if there is one.
+    ///   due_at() column, if there is one.
     [[nodiscard]] constexpr Table order_by(std::string_view column) const {
         Table next = *this;
         detail::set_order_by(next.description_, column);

@@ -31,7 +31,7 @@ public:
     ///
     /// @param url A connection URL whose user has the privilege to create it. A `sqlite:` URL
     ///   behaves like the default constructor.
-    /// @throws Error `connect`, `dialect` or `database`.
+    /// @throws Error `connect`, `missing_driver` or `database`.
     explicit TestDatabase(std::string_view url);
     /// Deletes the database and everything in it.
     ~TestDatabase();

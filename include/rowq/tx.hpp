@@ -22,7 +22,7 @@ namespace rowq {
 ///
 /// @par Lifetime
 /// The transaction ends when the handler returns. If the Tx was moved out of the handler, the
-/// outcome and every later call fail with `transaction_held`.
+/// outcome and every later call fail with `transaction_escaped`.
 /// @par Thread safety
 /// Use only on the handler's thread.
 class Tx {
@@ -43,7 +43,7 @@ public:
     ///   handler, the job reruns immediately without spending an attempt.
     /// - `database`: the number of values does not match the placeholders.
     /// - `lock_lost`, `lease_lost`: this delivery no longer owns the job.
-    /// - `transaction_held`: the handler has already returned.
+    /// - `transaction_escaped`: the handler has already returned.
     template <class... Values>
     Rows run(std::string_view sql, const Values&... values) {
         return detail::Access::make<Rows>(
@@ -57,7 +57,7 @@ private:
 
     [[nodiscard]] detail::TxState& state() const {
         if (!state_)
-            throw Error(ErrorCode::transaction_held, "cannot use a Tx that has been moved from");
+            throw Error(ErrorCode::transaction_escaped, "cannot use a Tx that has been moved from");
         return *state_;
     }
 

@@ -136,8 +136,8 @@ public:
     std::int64_t retry_now() {
         require_state("retried (a redrive revives dead ones)", {JobState::delayed});
         filter_.state = JobState::delayed;
-        if (!tables_.target().table.has(Role::retry_after))
-            throw tables_.invalid("the table has no retry_after column, so no job is ever delayed");
+        if (!tables_.target().table.has(Role::due_at))
+            throw tables_.invalid("the table has no due_at column, so no job is ever delayed");
         return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
     }
 
@@ -255,11 +255,11 @@ private:
     query::Inputs inputs_;
 };
 
-[[noreturn]] void reject_argument(const Table& table, std::string_view text) {
+[[noreturn]] void reject_argument(const TableSpec& table, std::string_view text) {
     throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
 }
 
-void check_pausable(const Table& table, const std::optional<std::string>& queue) {
+void check_pausable(const TableSpec& table, const std::optional<std::string>& queue) {
     if (!queue) return;
     if (!table.has(Role::queue))
         reject_argument(table, "the table has no queue column: leave the queue out");
@@ -275,7 +275,7 @@ bool has_pause(control::SharedState& shared, const std::optional<std::string>& q
 }
 
 // These do not touch the job table, so they work while a migration has it locked.
-bool pause(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
+bool pause(db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
     check_pausable(table, queue);
     auto shared = require_shared_state(database, table, "pausing a queue");
     const bool was_paused = has_pause(shared, queue);
@@ -283,7 +283,7 @@ bool pause(db::Database& database, const Table& table, const std::optional<std::
     return !was_paused;
 }
 
-bool resume(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
+bool resume(db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
     check_pausable(table, queue);
     auto shared = require_shared_state(database, table, "resuming a queue");
     if (queue && has_pause(shared, std::nullopt))

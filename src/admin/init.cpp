@@ -37,7 +37,7 @@ void add_missing(control::Schema& schema, const std::vector<std::string>& statem
 // Returns the options that match the table.
 sql::InitOptions check_created(db::Database& database, sql::InitOptions options) {
     options.unique_keys = false; // init() adds them
-    const Table table(sql::init_description(options));
+    const TableSpec table(sql::init_description(options));
     const auto catalog = read_columns(database, table);
     const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
     auto existing = sql::with_existing_columns(options, catalog);
@@ -77,7 +77,7 @@ bool init(
     control::Schema schema(database, options.table, lock_timeout);
     const auto catalog = schema.job_table_catalog();
     const auto adapted = sql::with_existing_columns(options, catalog);
-    const Table table = sql::indexed_init_table(dialect, adapted);
+    const TableSpec table = sql::indexed_init_table(dialect, adapted);
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
@@ -97,7 +97,7 @@ bool is_initialized(
     control::Schema schema(database, options.table, lock_timeout);
     const auto catalog = schema.job_table_catalog();
     if (catalog.columns.empty()) return false;
-    const Table table =
+    const TableSpec table =
         sql::indexed_init_table(dialect, sql::with_existing_columns(options, catalog));
     const auto registered = control::look_up_registration(schema).registration;
     return registered ==
@@ -115,7 +115,7 @@ InitResult finish_init(
     try {
         control::Schema schema(database, options.table, lock_timeout);
         control::migrate(schema);
-        Table table(sql::init_description(options));
+        TableSpec table(sql::init_description(options));
         const bool chooses_key =
             options.strategy == ClaimStrategy::advisory && options.lock_key.empty();
         if (chooses_key) table.set_lock_key(control::default_lock_key(schema, is_new));
@@ -124,7 +124,7 @@ InitResult finish_init(
         } catch (const Error& error) {
             // A concurrent call may have registered the other default key.
             if (!chooses_key || error.code() != ErrorCode::invalid_config) throw;
-            control::register_table(schema, Table(sql::init_description(options)));
+            control::register_table(schema, TableSpec(sql::init_description(options)));
         }
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::permission_denied || options.fifo_order) throw;
@@ -136,7 +136,7 @@ InitResult finish_init(
 
 std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions& options) {
     const control::Schema schema(database, options.table);
-    const auto settings = control::registration_of(Table(sql::init_description(options)));
+    const auto settings = control::registration_of(TableSpec(sql::init_description(options)));
     auto statements = control::migration_sql(schema);
     statements.push_back(schema.statements().delete_registration_if_dropped());
     if (options.strategy == ClaimStrategy::advisory && options.lock_key.empty())
@@ -224,7 +224,7 @@ std::vector<std::string> migration_sql(Broker& broker, const MigrateOptions& opt
 void register_table(Broker& broker, const AnyTable& table, const RegisterOptions& options) {
     auto schema = control_schema(broker, table.name());
     detail::control::register_table(
-        schema, detail::Table(detail::Access::description(table)), options);
+        schema, detail::TableSpec(detail::Access::description(table)), options);
 }
 
 bool unregister_table(Broker& broker, std::string_view table) {

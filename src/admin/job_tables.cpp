@@ -38,7 +38,7 @@ LiveState read_live_state(const Target& target) try {
     throw;
 }
 
-std::vector<Pause> read_pauses(db::Database& database, const Table& table) try {
+std::vector<Pause> read_pauses(db::Database& database, const TableSpec& table) try {
     return require_shared_state(database, table, "").directives().pauses;
 } catch (const Error& error) {
     if (control::is_unavailable(error)) return {};
@@ -46,7 +46,7 @@ std::vector<Pause> read_pauses(db::Database& database, const Table& table) try {
 }
 
 control::SharedState require_shared_state(
-    db::Database& database, const Table& table, std::string_view feature) {
+    db::Database& database, const TableSpec& table, std::string_view feature) {
     control::SharedState shared(database, table.name(), database.lock_limits(default_lock_timeout));
     shared.require(feature);
     return shared;
@@ -112,7 +112,7 @@ Error JobTables::invalid(std::string_view text) const {
 
 TableInfo table_info(const JobTables& tables) {
     const Target& target = tables.target();
-    const Table& table = target.table;
+    const TableSpec& table = target.table;
     const auto version = target.database.server().version;
     const auto strategy = table.strategy();
     return {
@@ -127,7 +127,7 @@ TableInfo table_info(const JobTables& tables) {
         .dead_letter = target.options.dead_letter,
         .now = target.now,
         .has_queues = table.has(Role::queue),
-        .has_due_times = table.has(Role::retry_after),
+        .has_due_times = table.has(Role::due_at),
         .has_dead_state = table.has_dead_state(),
         .keeps_done_jobs = table.keeps_done_jobs(),
         .records_errors = table.records_failures(),

@@ -34,11 +34,11 @@ struct LiveState {
 [[nodiscard]] LiveState read_live_state(const Target& target);
 
 // Like LiveState::pauses, but does not need the job table.
-[[nodiscard]] std::vector<Pause> read_pauses(db::Database& database, const Table& table);
+[[nodiscard]] std::vector<Pause> read_pauses(db::Database& database, const TableSpec& table);
 
 // Throws `schema` with a hint if the control tables cannot be used; see SharedState::require().
 [[nodiscard]] control::SharedState require_shared_state(
-    db::Database& database, const Table& table, std::string_view feature);
+    db::Database& database, const TableSpec& table, std::string_view feature);
 
 class JobTables {
 public:
@@ -66,7 +66,7 @@ public:
 private:
     Target target_;
     LiveState live_;
-    Table dead_letter_table_;
+    TableSpec dead_letter_table_;
     sql::Catalog dead_letter_catalog_;
     std::vector<sql::JobView> views_; // refer to the members above
 };

@@ -15,7 +15,7 @@ namespace rowq::detail::admin {
 
 namespace {
 
-std::string limit_queue_problem(const Table& table, const std::string& queue) {
+std::string limit_queue_problem(const TableSpec& table, const std::string& queue) {
     if (!table.has(Role::queue))
         return queue.empty() ? "" : "the table has no queue column: leave the queue out";
     if (!queue.empty() && queue.size() <= sql::max_shared_queue_bytes && is_text_id(queue))
@@ -25,7 +25,7 @@ std::string limit_queue_problem(const Table& table, const std::string& queue) {
         sql::max_shared_queue_bytes);
 }
 
-std::string limit_problem(const Table& table, const Limit& limit) {
+std::string limit_problem(const TableSpec& table, const Limit& limit) {
     const auto in_range = [](std::int64_t number) { return number >= 1 && number <= max_limit; };
     const Rate rate = limit.rate.value_or(Rate{});
     if (!limit.concurrency && !limit.rate) return "a limit needs a concurrency, a rate or both";
@@ -42,13 +42,13 @@ std::string limit_problem(const Table& table, const Limit& limit) {
     return limit_queue_problem(table, limit.queue);
 }
 
-control::LimitStore open_limit_store(db::Database& database, const Table& table) {
+control::LimitStore open_limit_store(db::Database& database, const TableSpec& table) {
     return {database, table.name(), database.lock_limits(default_lock_timeout)};
 }
 
 // Throws `invalid_config` if there is a `problem`, and `schema` without the control tables.
 control::LimitStore require_limit_store(
-    db::Database& database, const Table& table, const std::string& problem) {
+    db::Database& database, const TableSpec& table, const std::string& problem) {
     if (!problem.empty()) throw Error(ErrorCode::invalid_config, problem).at(table.name(), "");
     auto store = open_limit_store(database, table);
     store.require();
@@ -57,7 +57,7 @@ control::LimitStore require_limit_store(
 
 // Includes the limits whose rows are gone although nobody removed them, as workers do.
 std::vector<Limit> limits_in_effect(
-    db::Database& database, const Table& table, control::LimitStore& store) try {
+    db::Database& database, const TableSpec& table, control::LimitStore& store) try {
     control::SharedState shared(database, table.name(), database.lock_limits(default_lock_timeout));
     if (shared.locate() != control::TableAccess::readable) return store.list();
     return shared.directives(store.statements().get()).limits;
@@ -68,7 +68,7 @@ std::vector<Limit> limits_in_effect(
 
 // Calls `visit` with each limit and a ledger. There are none without the control tables.
 template <class Visit>
-void for_each_limit(db::Database& database, const Table& table, const Visit& visit) {
+void for_each_limit(db::Database& database, const TableSpec& table, const Visit& visit) {
     auto store = open_limit_store(database, table);
     const auto access = store.locate();
     if (access == control::TableAccess::missing) return;
@@ -92,16 +92,16 @@ std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::Limi
 
 } // namespace
 
-void set_limit(db::Database& database, const Table& table, const Limit& limit) {
+void set_limit(db::Database& database, const TableSpec& table, const Limit& limit) {
     require_limit_store(database, table, limit_problem(table, limit)).set(limit);
 }
 
-bool declare_limit(db::Database& database, const Table& table, const Limit& limit) {
+bool declare_limit(db::Database& database, const TableSpec& table, const Limit& limit) {
     return require_limit_store(database, table, limit_problem(table, limit)).declare(limit);
 }
 
 bool remove_limit(
-    db::Database& database, const Table& table, const std::string& queue, bool per_key) {
+    db::Database& database, const TableSpec& table, const std::string& queue, bool per_key) {
     auto store = require_limit_store(database, table, limit_queue_problem(table, queue));
     const bool was_set =
         std::ranges::any_of(limits_in_effect(database, table, store), [&](const Limit& limit) {
@@ -110,7 +110,7 @@ bool remove_limit(
     return store.remove(queue, per_key) || was_set;
 }
 
-std::vector<LimitStatus> list_limits(db::Database& database, const Table& table) {
+std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table) {
     std::vector<LimitStatus> all;
     for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
         LimitStatus status{limit};
@@ -127,7 +127,7 @@ std::vector<LimitStatus> list_limits(db::Database& database, const Table& table)
 }
 
 std::vector<ReachedLimit> reached_limits(
-    db::Database& database, const Table& table, const std::string& queue,
+    db::Database& database, const TableSpec& table, const std::string& queue,
     const std::optional<std::string>& partition_key) {
     std::vector<ReachedLimit> all;
     for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {

@@ -12,11 +12,11 @@
 namespace rowq::detail::admin {
 
 // These implement the methods of rowq::Admin with the same names.
-void set_limit(db::Database& database, const Table& table, const Limit& limit);
-bool declare_limit(db::Database& database, const Table& table, const Limit& limit);
+void set_limit(db::Database& database, const TableSpec& table, const Limit& limit);
+bool declare_limit(db::Database& database, const TableSpec& table, const Limit& limit);
 bool remove_limit(
-    db::Database& database, const Table& table, const std::string& queue, bool per_key);
-[[nodiscard]] std::vector<LimitStatus> list_limits(db::Database& database, const Table& table);
+    db::Database& database, const TableSpec& table, const std::string& queue, bool per_key);
+[[nodiscard]] std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table);
 
 // A limit that allows no further job to start now.
 struct ReachedLimit {
@@ -27,7 +27,7 @@ struct ReachedLimit {
 
 // Returns the limits of the queue, and of the partition key in it, that are reached.
 [[nodiscard]] std::vector<ReachedLimit> reached_limits(
-    db::Database& database, const Table& table, const std::string& queue,
+    db::Database& database, const TableSpec& table, const std::string& queue,
     const std::optional<std::string>& partition_key);
 
 } // namespace rowq::detail::admin

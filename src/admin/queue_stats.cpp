@@ -144,7 +144,7 @@ private:
     // Within one queue and priority, the due jobs precede the delayed ones.
     void add_parts_by_due_time(const sql::JobScan& scan, std::vector<sql::KeyRange> groups) {
         if (scan.sorts_by_priority()) groups = split_by_priority(scan, std::move(groups));
-        const Value now = view_.t.table.time(Role::retry_after).encode(tables_.target().now);
+        const Value now = view_.t.table.time(Role::due_at).encode(tables_.target().now);
         auto past = scan.states, future = scan.states;
         std::erase(past, JobState::delayed);
         std::erase(future, JobState::due);
@@ -298,7 +298,7 @@ private:
     }
 
     void add(const db::Result& result) {
-        const Table& table = view_.t.table;
+        const TableSpec& table = view_.t.table;
         for (std::size_t i = 0; i < result.rows(); ++i) {
             const auto state = read_job_state(result.at(i, 1));
             if (!state) continue;
@@ -306,7 +306,7 @@ private:
             queue[*state].value += as_integer(result.at(i, 2)).value_or(0);
             if (state != JobState::due) continue;
             for (const auto& time :
-                 {table.time(Role::retry_after).decode(result.at(i, 3)),
+                 {table.time(Role::due_at).decode(result.at(i, 3)),
                   table.time(Role::created_at).decode(result.at(i, 4))}) {
                 if (time && (!queue.oldest_due || time < queue.oldest_due)) queue.oldest_due = time;
             }

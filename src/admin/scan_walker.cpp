@@ -299,7 +299,7 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
     if (state_ == JobState::delayed) {
         if (future) return false;
         if (!(undated && nulls_follow))
-            group.push_back(view_.t.table.time(Role::retry_after).encode(tables_.target().now));
+            group.push_back(view_.t.table.time(Role::due_at).encode(tables_.target().now));
     } else if (state_ == JobState::running ? !is_deep_backlog() : !future) {
         return false;
     } else if (nulls_follow && !undated) {

@@ -24,7 +24,7 @@ struct OpenSchedules {
         return {*database, table, store.limits()};
     }
 
-    const detail::Table& table;
+    const detail::TableSpec& table;
     std::shared_ptr<detail::db::Database> database;
     detail::cron::ScheduleStore store;
 };

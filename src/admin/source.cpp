@@ -82,14 +82,14 @@ std::optional<Id> canonical_id(const Target& target, const Id& id) {
 namespace {
 
 db::Result read_catalog_rows(
-    db::Database& database, const Table& table, const sql::Statement& statement) try {
+    db::Database& database, const TableSpec& table, const sql::Statement& statement) try {
     return std::move(read_unless_locked(database, std::array{query::bind(statement, {})}).front());
 } catch (const Error& error) {
     throw error.at(table.name(), "");
 }
 
 void check_described_columns(
-    const sql::Dialect& dialect, const Table& table, const sql::Catalog& catalog) try {
+    const sql::Dialect& dialect, const TableSpec& table, const sql::Catalog& catalog) try {
     const std::string queue;
     const SubscriptionOptions options;
     const preflight::Request request{
@@ -112,32 +112,32 @@ db::Results read_unless_locked(db::Database& database, std::span<const db::Call>
         error.details());
 }
 
-sql::Catalog read_columns(db::Database& database, const Table& table) {
+sql::Catalog read_columns(db::Database& database, const TableSpec& table) {
     const auto& dialect = sql::dialect_for(database.kind());
     const auto rows = read_catalog_rows(database, table, dialect.catalog_columns(table));
     return sql::read_catalog(rows.values, rows.columns, {}, 0);
 }
 
-std::vector<sql::CatalogIndex> read_indexes(db::Database& database, const Table& table) {
+std::vector<sql::CatalogIndex> read_indexes(db::Database& database, const TableSpec& table) {
     const auto& dialect = sql::dialect_for(database.kind());
     const auto rows = read_catalog_rows(database, table, dialect.catalog_indexes(table));
     return sql::read_catalog({}, 0, rows.values, rows.columns).indexes;
 }
 
-sql::Catalog require_table(db::Database& database, const Table& table) {
+sql::Catalog require_table(db::Database& database, const TableSpec& table) {
     auto catalog = read_columns(database, table);
     if (!catalog.columns.empty()) return catalog;
     const auto text = fmt::format("there is no table {} in {}", table.name(), database.name());
     throw Error(ErrorCode::schema, text).at(table.name(), "");
 }
 
-sql::Catalog checked_columns(db::Database& database, const Table& table) {
+sql::Catalog checked_columns(db::Database& database, const TableSpec& table) {
     auto catalog = require_table(database, table);
     check_described_columns(sql::dialect_for(database.kind()), table, catalog);
     return catalog;
 }
 
-Table checked_table(const sql::Dialect& dialect, Table table, const sql::Catalog& catalog) {
+TableSpec checked_table(const sql::Dialect& dialect, TableSpec table, const sql::Catalog& catalog) {
     // A subscription's custom fetch may take the payload from another table.
     if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();

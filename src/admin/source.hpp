@@ -22,7 +22,7 @@ struct Target {
     std::shared_ptr<db::Database> connection; // keeps `database` alive
     db::Database& database;
     const sql::Dialect& dialect;
-    Table table;
+    TableSpec table;
     sql::Catalog catalog; // columns and indexes
     Timestamp now;        // the database's time
     const AdminOptions& options;
@@ -38,7 +38,7 @@ public:
 
     // Throws `closed` if the broker is gone. Does not connect.
     [[nodiscard]] std::shared_ptr<db::Database> database() const;
-    [[nodiscard]] const Table& described() const noexcept { return table_; }
+    [[nodiscard]] const TableSpec& described() const noexcept { return table_; }
     [[nodiscard]] const AdminOptions& options() const noexcept { return options_; }
 
     // A copy that uses another database, which the caller must keep alive.
@@ -54,7 +54,7 @@ private:
     db::OwningProcess process_;
     std::weak_ptr<db::Database> database_;
     std::weak_ptr<notify::Notifier> notifier_;
-    Table table_;
+    TableSpec table_;
     AdminOptions options_;
 };
 
@@ -68,20 +68,20 @@ private:
     db::Database& database, std::span<const db::Call> calls);
 
 // Returns the table's columns, or an empty catalog if the table does not exist.
-[[nodiscard]] sql::Catalog read_columns(db::Database& database, const Table& table);
+[[nodiscard]] sql::Catalog read_columns(db::Database& database, const TableSpec& table);
 
 [[nodiscard]] std::vector<sql::CatalogIndex> read_indexes(
-    db::Database& database, const Table& table);
+    db::Database& database, const TableSpec& table);
 
 // Returns the table's columns. Throws `schema` if the table does not exist.
-sql::Catalog require_table(db::Database& database, const Table& table);
+sql::Catalog require_table(db::Database& database, const TableSpec& table);
 
 // Returns the table's columns. Throws like checked_table().
-[[nodiscard]] sql::Catalog checked_columns(db::Database& database, const Table& table);
+[[nodiscard]] sql::Catalog checked_columns(db::Database& database, const TableSpec& table);
 
 // Returns `table` adapted to the types of its columns. Throws the errors that a subscription would
 // get for missing or unsuitable columns. `catalog` is the result of require_table().
-[[nodiscard]] Table checked_table(
-    const sql::Dialect& dialect, Table table, const sql::Catalog& catalog);
+[[nodiscard]] TableSpec checked_table(
+    const sql::Dialect& dialect, TableSpec table, const sql::Catalog& catalog);
 
 } // namespace rowq::detail::admin

@@ -58,8 +58,8 @@ TableSurvey::TableSurvey(db::Database& database, std::string name)
     id_ = *found;
 }
 
-Table TableSurvey::described() const {
-    return Table(Access::description(rowq::table(name_).id(id_.name)));
+TableSpec TableSurvey::described() const {
+    return TableSpec(Access::description(rowq::table(name_).id(id_.name)));
 }
 
 std::vector<std::string> TableSurvey::sample(const sql::CatalogColumn& column) const {

@@ -30,7 +30,7 @@ public:
     [[nodiscard]] std::vector<std::string> allowed_values(const sql::CatalogColumn& column) const;
 
 private:
-    [[nodiscard]] Table described() const;
+    [[nodiscard]] TableSpec described() const;
 
     db::Database& database_;
     std::string name_;

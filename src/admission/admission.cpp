@@ -38,7 +38,7 @@ constexpr std::chrono::microseconds max_wait_in_slot = 200ms;
 
 constexpr std::size_t jobs_per_bucket_search = 100;
 
-bool reads_every_queue(const Table& table) { return table.all_groups() && !table.ordered_by_key(); }
+bool reads_every_queue(const TableSpec& table) { return table.all_groups() && !table.ordered_by_key(); }
 
 // Whether the subscription can name the keys of a claim. Otherwise the order or a custom query does.
 bool chooses_keys(const claim::Queue& queue) { return queue.key_plans.has_value(); }
@@ -133,7 +133,7 @@ claim::ClaimResult CustomClaim::claim_among(std::span<const Id> ids, claim::Clai
 Limits select_limits(
     const claim::Queue& queue, std::span<const Limit> limits,
     const std::function<bool(const std::string&)>& is_own_queue) {
-    const Table& table = queue.table;
+    const TableSpec& table = queue.table;
     Limits selected;
     for (Limit limit : limits) {
         if (reads_every_queue(table) ? limit.queue == queue.dead_letter

@@ -52,7 +52,7 @@ LimitBucket key_bucket(db::Kind kind, std::string_view key) {
 }
 
 LimitLedger::LimitLedger(
-    db::Database& database, std::shared_ptr<const sql::LimitSql> statements, db::Limits limits)
+    db::Database& database, std::shared_ptr<const sql::LimitSql> statements, db::RunOptions limits)
     : database_(database), sql_(std::move(statements)), limits_(limits), holder_(random_holder()) {}
 
 LimitLedger::Rows LimitLedger::read(std::span<const AccountId> ids) {

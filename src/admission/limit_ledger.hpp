@@ -48,12 +48,12 @@ public:
 
     LimitLedger(
         db::Database& database, std::shared_ptr<const sql::LimitSql> statements,
-        db::Limits limits = {});
+        db::RunOptions limits = {});
 
     // A random number that identifies this object's shares.
     [[nodiscard]] std::int64_t holder() const noexcept { return holder_; }
     [[nodiscard]] const sql::LimitSql& statements() const noexcept { return *sql_; }
-    [[nodiscard]] const db::Limits& timeouts() const noexcept { return limits_; }
+    [[nodiscard]] const db::RunOptions& timeouts() const noexcept { return limits_; }
 
     // The result has a row for each of the ids.
     [[nodiscard]] Rows read(std::span<const AccountId> ids);
@@ -75,7 +75,7 @@ private:
 
     db::Database& database_;
     std::shared_ptr<const sql::LimitSql> sql_;
-    db::Limits limits_;
+    db::RunOptions limits_;
     std::int64_t holder_;
     // Counts up from a random start, so that a row that is deleted and created again never repeats
     // a version.

@@ -25,7 +25,7 @@ constexpr std::size_t max_maintained_accounts = 1'000;
 constexpr auto holder_lock_linger = 30s;
 
 // A statement that hangs holds up all renewals, so it must fail long before the slots expire.
-db::Limits ledger_timeouts(std::chrono::milliseconds lease) {
+db::RunOptions ledger_timeouts(std::chrono::milliseconds lease) {
     const auto response = std::max<std::chrono::milliseconds>(1s, lease / 4);
     return {.response = response, .lock = response / 2};
 }

@@ -29,7 +29,7 @@ Broker::~Broker() {
 }
 
 void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
-    owned_core(*core_).declare(detail::Table(detail::Access::description(table)), schedule);
+    owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), schedule);
 }
 
 void Broker::start() { owned_core(*core_).start(); }
@@ -50,14 +50,14 @@ Subscription Broker::add(
     const detail::Description& table, std::string queue, bool row_mode, detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
     owned_core(*core_).add(
-        {detail::Table(table), std::move(queue), row_mode, std::move(handler), options});
+        {detail::TableSpec(table), std::move(queue), row_mode, std::move(handler), options});
     return detail::Access::make<Subscription>(std::move(options));
 }
 
 Subscription Broker::add_all_groups(
     const detail::Description& description, bool row_mode, detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
-    detail::Table table(description);
+    detail::TableSpec table(description);
     table.read_all_groups();
     owned_core(*core_).add({std::move(table), {}, row_mode, std::move(handler), options});
     return detail::Access::make<Subscription>(std::move(options));

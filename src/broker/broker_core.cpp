@@ -175,7 +175,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     queues_.emplace(added.table.name(), added.queue);
 }
 
-void BrokerCore::declare(Table table, Schedule schedule) {
+void BrokerCore::declare(TableSpec table, Schedule schedule) {
     const std::lock_guard lock(mutex_);
     if (state_ != State::starting)
         throw Error(
@@ -196,7 +196,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
-    Table declared = config.table;
+    TableSpec declared = config.table;
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);
     preflight::throw_errors(findings);
@@ -286,7 +286,7 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
         });
     std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
     for (const auto& consumer : consumers) {
-        if (options_.remote_control)
+        if (options_.use_control_tables)
             by_table[consumer->config().table.name()].push_back(consumer.get());
         if (!consumer->config().options->timeout) continue;
         timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {

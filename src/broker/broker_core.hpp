@@ -38,7 +38,7 @@ public:
     BrokerCore& operator=(const BrokerCore&) = delete;
 
     void add(consume::SubscriptionConfig config);
-    void declare(Table table, Schedule schedule);
+    void declare(TableSpec table, Schedule schedule);
     void start();
     void run();
     void stop();

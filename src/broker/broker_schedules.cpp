@@ -10,7 +10,7 @@
 
 namespace rowq::detail::broker {
 
-void BrokerSchedules::declare(Table table, Schedule schedule) {
+void BrokerSchedules::declare(TableSpec table, Schedule schedule) {
     const auto table_name = table.name();
     const auto name = schedule.name;
     try {
@@ -29,15 +29,15 @@ void BrokerSchedules::open(
     const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
     const std::function<bool(std::string_view table)>& may_have_control_tables) {
     runners_.clear();
-    if (!options.remote_control && !declared_.empty())
+    if (!options.use_control_tables && !declared_.empty())
         throw Error(
             ErrorCode::invalid_config,
-            "schedules are stored in the control tables: remove remote_control(false)");
+            "schedules are stored in the control tables: remove use_control_tables(false)");
     for (const auto& [name, declared] : declared_) store(database, declared);
 
     // A broker that drains must run out of jobs, so it does not add any.
     const auto drains = [](const auto& config) { return config.options->drain; };
-    if (!options.remote_control || std::ranges::any_of(subscriptions, drains)) return;
+    if (!options.use_control_tables || std::ranges::any_of(subscriptions, drains)) return;
 
     std::set<std::string> tables;
     for (const auto& [name, declared] : declared_) tables.insert(name);
@@ -45,7 +45,7 @@ void BrokerSchedules::open(
     for (const auto& table : tables) {
         cron::ScheduleRunner::Callbacks callbacks;
         callbacks.may_have_schedules = [=] { return may_have_control_tables(table); };
-        callbacks.description = [this, table, &subscriptions](const auto& one) -> const Table& {
+        callbacks.description = [this, table, &subscriptions](const auto& one) -> const TableSpec& {
             return description(table, one, subscriptions);
         };
         callbacks.enqueued = [table, &notifier](std::string_view queue) {
@@ -65,11 +65,11 @@ void BrokerSchedules::open(
 
 // Descriptions of one table may differ. Among those that have the columns for the schedule, prefers
 // the one that it was declared with, then that of its queue's subscription, then the fullest.
-const Table& BrokerSchedules::description(
+const TableSpec& BrokerSchedules::description(
     const std::string& table, const Schedule& schedule,
     const std::deque<consume::SubscriptionConfig>& subscriptions) const {
-    std::map<std::tuple<bool, int, std::size_t>, const Table*> ranked;
-    const auto consider = [&](const Table& one, int closeness) {
+    std::map<std::tuple<bool, int, std::size_t>, const TableSpec*> ranked;
+    const auto consider = [&](const TableSpec& one, int closeness) {
         const bool fits = one.has(Role::payload) &&
                           one.has(Role::queue) != schedule.queue.empty() &&
                           (!schedule.priority || one.has(Role::priority)) &&

@@ -18,7 +18,7 @@ namespace rowq::detail::broker {
 class BrokerSchedules {
 public:
     // Throws `invalid_config` if the schedule is invalid or its name has been declared.
-    void declare(Table table, Schedule schedule);
+    void declare(TableSpec table, Schedule schedule);
 
     // Stores the declared schedules and creates the runners. Throws Error if a schedule does not fit
     // its table or cannot be stored; it may then be called again. The arguments must outlive this
@@ -32,12 +32,12 @@ public:
 
 private:
     struct Declared {
-        Table table;
+        TableSpec table;
         std::map<std::string, Schedule> schedules = {}; // by name
     };
 
     static void store(db::Database& database, const Declared& declared);
-    [[nodiscard]] const Table& description(
+    [[nodiscard]] const TableSpec& description(
         const std::string& table, const Schedule& schedule,
         const std::deque<consume::SubscriptionConfig>& subscriptions) const;
 

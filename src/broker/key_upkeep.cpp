@@ -147,7 +147,7 @@ private:
 
     const consume::Consumer& consumer_;
     const claim::Queue& queue_ = consumer_.queue();
-    db::Limits limits_ = queue_.database.lock_limits(std::chrono::milliseconds(250));
+    db::RunOptions limits_ = queue_.database.lock_limits(std::chrono::milliseconds(250));
     sql::UniqueJobSql sql_{{queue_.dialect, queue_.table}};
     runtime::Time next_pruning_{};
 };

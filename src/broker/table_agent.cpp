@@ -45,7 +45,7 @@ std::string QueueNames::Collation::folded(std::string_view name) const {
 }
 
 LimitAgent::LimitAgent(
-    std::span<consume::Consumer* const> consumers, db::Limits limits, QueueNames& names)
+    std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names)
     : consumers_(consumers),
       names_(names),
       store_(consumers.front()->queue().database, consumers.front()->queue().table.name(), limits) {
@@ -113,7 +113,7 @@ constexpr std::chrono::minutes pruning_interval{1};
 constexpr std::size_t agent_connections = 6;
 
 // The statements give up soon, to free their connections and to try again on other ones.
-db::Limits agent_limits(const db::Database& database) {
+db::RunOptions agent_limits(const db::Database& database) {
     auto limits = database.lock_limits(500ms);
     limits.response = std::min(limits.response, 5'000ms);
     return limits;

@@ -28,7 +28,7 @@ namespace rowq::detail::broker {
 class QueueNames {
 public:
     // `database` and `table` must outlive this object.
-    QueueNames(db::Database& database, const Table& table, db::Limits limits)
+    QueueNames(db::Database& database, const TableSpec& table, db::RunOptions limits)
         : database_(database), table_(table), limits_(limits) {}
 
     // Asks the database once, when two names first differ only in those ways. Throws Error if that
@@ -46,8 +46,8 @@ private:
     [[nodiscard]] Collation read_collation() const;
 
     db::Database& database_;
-    const Table& table_;
-    const db::Limits limits_;
+    const TableSpec& table_;
+    const db::RunOptions limits_;
     std::optional<Collation> collation_;
 };
 
@@ -58,7 +58,7 @@ public:
     using Time = std::chrono::steady_clock::time_point;
 
     // `consumers` is not empty, and outlives the agent.
-    LimitAgent(std::span<consume::Consumer* const> consumers, db::Limits limits, QueueNames& names);
+    LimitAgent(std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names);
 
     // Reads the directives, and in the same round trip the limits, which it applies. Throws what
     // SharedState::directives() throws.
@@ -138,7 +138,7 @@ private:
     const std::vector<consume::Consumer*> consumers_;
     const claim::Queue& queue_ = consumers_.front()->queue();
     const consume::Consumer& probe_; // one whose description has the queue column, if any has
-    const db::Limits statement_limits_;
+    const db::RunOptions statement_limits_;
     const std::shared_ptr<control::CancelRequests> requests_ =
         std::make_shared<control::CancelRequests>();
     Time started_at_ = Time::clock::now();

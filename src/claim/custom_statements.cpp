@@ -10,14 +10,14 @@
 namespace rowq::detail::claim {
 
 sql::CustomStatements custom_statements(
-    const CustomSql& custom, const Table& table, const sql::Catalog& catalog,
+    const CustomSql& custom, const TableSpec& table, const sql::Catalog& catalog,
     const sql::Dialect& dialect) {
     using Kind = Outcome::Kind;
     using sql::Parameter;
     const std::array known{
         sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::queue},
         sql::NamedParameter{"now", Parameter::now},
-        sql::NamedParameter{"due_at", Parameter::due_at, table.time(Role::retry_after)},
+        sql::NamedParameter{"due_at", Parameter::due_at, table.time(Role::due_at)},
         sql::NamedParameter{"destination", Parameter::destination}};
     const auto build = [&](std::string_view text, std::span<const sql::NamedParameter> names) {
         auto statement = sql::custom_statement(dialect, text, names);
@@ -25,7 +25,7 @@ sql::CustomStatements custom_statements(
         return statement;
     };
     sql::CustomStatements statements;
-    const bool delays_in_memory = custom.retry_after.empty() && !table.has(Role::retry_after);
+    const bool delays_in_memory = custom.retry_after.empty() && !table.has(Role::due_at);
     const std::array<std::pair<Kind, std::string_view>, 5> texts{
         {{Kind::ack, custom.ack},
          {Kind::drop, custom.drop.empty() ? custom.ack : custom.drop},

@@ -10,7 +10,7 @@ namespace rowq::detail::claim {
 
 // Throws `invalid_config` for an unknown placeholder.
 [[nodiscard]] sql::CustomStatements custom_statements(
-    const CustomSql& custom, const Table& table, const sql::Catalog& catalog,
+    const CustomSql& custom, const TableSpec& table, const sql::Catalog& catalog,
     const sql::Dialect& dialect);
 
 // Loads job contents with CustomSql::fetch. A job that it does not return will fail to decode.

@@ -21,7 +21,7 @@ using preflight::Request;
 namespace {
 
 // A batch has one job at isolation levels where the claim's transaction may read only its own row.
-std::size_t batch_size_of(const Request& request, const Table& table) {
+std::size_t batch_size_of(const Request& request, const TableSpec& table) {
     const bool several = request.batches && !table.locks_separately();
     return several ? request.options.batch.value_or(default_batch_size) : 1;
 }
@@ -30,7 +30,7 @@ std::size_t batch_size_of(const Request& request, const Table& table) {
 // server's default level, like the application's other transactions. Other handlers do not: they
 // would gain nothing, and a conflict could cost them the row lock.
 void apply_default_isolation(
-    db::Database& database, const sql::Dialect& dialect, const Request& request, Table& table) {
+    db::Database& database, const sql::Dialect& dialect, const Request& request, TableSpec& table) {
     if (!request.writes) return;
     const auto statement = dialect.default_isolation();
     if (table.isolation() || table.strategy() != ClaimStrategy::row_lock || table.fifo() ||
@@ -44,7 +44,7 @@ void apply_default_isolation(
 
 // A guard is an advisory lock, which all workers must see. Citus and clusters with several
 // primaries keep such locks on one node, and SQLite has no row locks to guard against.
-bool can_guard_leases(db::Database& database, const Table& table) {
+bool can_guard_leases(db::Database& database, const TableSpec& table) {
     return table.strategy() == ClaimStrategy::lease && !table.bucketed() &&
            database.pool() != nullptr && database.server().takes_named_locks &&
            !database.cluster().is_multi_primary();
@@ -52,7 +52,7 @@ bool can_guard_leases(db::Database& database, const Table& table) {
 
 // The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if
 // the description omits the columns that mark them.
-void exclude_undescribed_finished_jobs(const sql::Catalog& catalog, Table& table) {
+void exclude_undescribed_finished_jobs(const sql::Catalog& catalog, TableSpec& table) {
     if (!is_standard_table(catalog)) return;
     std::vector<std::string> terms;
     for (const char* name : {"processed_at", "failed_at"}) {
@@ -80,8 +80,8 @@ bool is_standard_table(const sql::Catalog& catalog) {
 }
 
 // The server would round to the nearest step, but leases and delays must be rounded up.
-void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table) {
-    for (const Role role : {Role::locked_until, Role::retry_after}) {
+void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table) {
+    for (const Role role : {Role::locked_until, Role::due_at}) {
         if (!table.has(role)) continue;
         std::chrono::microseconds step{1};
         for (int digits = dialect.time_precision(*catalog.find(table.column(role))); digits < 6;
@@ -102,7 +102,7 @@ void apply_options(const sql::Dialect& dialect, Request& request) {
 Planned plan_queue(
     db::Database& database, const sql::Dialect& dialect, const Request& request,
     const sql::Catalog& catalog) {
-    Table table = request.table;
+    TableSpec table = request.table;
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));

@@ -15,14 +15,14 @@ struct Opened {
 // Whether the table looks like that of `rowq init`, whose column names then give their roles.
 [[nodiscard]] bool is_standard_table(const sql::Catalog& catalog);
 
-// Records the precision of the lease and retry_after columns, which must be in `catalog`.
-void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table);
+// Records the precision of the lease and due_at columns, which must be in `catalog`.
+void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table);
 
 // Copies the subscription's options that affect the startup checks into `request.table`.
 void apply_options(const sql::Dialect& dialect, preflight::Request& request);
 
 struct Planned {
-    Table table; // the description that the statements were generated from
+    TableSpec table; // the description that the statements were generated from
     sql::QueuePlan plan;
 };
 

@@ -49,9 +49,9 @@ struct Scope {
     KeyFilter key = {}; // needs Queue::key_plans
     Bucket bucket = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
-    std::string excluded_keys = {};       // needs Table::excludes_keys()
-    std::vector<Id> excluded_groups = {}; // needs Table::all_groups()
-    std::string chosen_ids = {};          // the only candidates, if Table::has_custom_claim()
+    std::string excluded_keys = {};       // needs TableSpec::excludes_keys()
+    std::vector<Id> excluded_groups = {}; // needs TableSpec::all_groups()
+    std::string chosen_ids = {};          // the only candidates, if TableSpec::has_custom_claim()
     // The earliest end of the subscription's own leases. A claim takes over only leases that ended
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
@@ -59,7 +59,7 @@ struct Scope {
 
 // Claims leave the pool's last connection to settlements and renewals. They skip locked rows, so
 // the lock timeout applies to table locks.
-inline constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
+inline constexpr db::RunOptions claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
 
 class SchemaTracker;
 class TopologyGuard;
@@ -70,7 +70,7 @@ struct Queue {
     db::Database& database;
     const sql::Dialect& dialect;
     const Clock& clock;
-    Table table;
+    TableSpec table;
     std::string name; // empty: the subscription reads the whole table
     std::string dead_letter;
     std::chrono::milliseconds lease;
@@ -98,13 +98,13 @@ struct Queue {
         return table.time(Role::locked_until).round_up(begin + lease);
     }
 
-    // Returns when a job that is delayed now will be due, at the precision of retry_after.
+    // Returns when a job that is delayed now will be due, at the precision of due_at.
     [[nodiscard]] Timestamp due_time(std::chrono::microseconds delay) const {
         const Timestamp now = clock.now();
-        return delay.count() > 0 ? table.time(Role::retry_after).round_up(now + delay) : now;
+        return delay.count() > 0 ? table.time(Role::due_at).round_up(now + delay) : now;
     }
 
-    [[nodiscard]] db::Limits limits() const { return {.isolation = table.isolation()}; }
+    [[nodiscard]] db::RunOptions limits() const { return {.isolation = table.isolation()}; }
 
     // The name of a job's FIFO group.
     [[nodiscard]] const std::string& group_of(const Content& job) const {

@@ -59,7 +59,7 @@ public:
     // Advisory strategy only: the lock on the job's key, and the limits for the handler's
     // transaction.
     std::optional<Value> lock;
-    db::Limits limits;
+    db::RunOptions limits;
 
 private:
     WatchedSession session_;

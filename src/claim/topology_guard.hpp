@@ -35,7 +35,7 @@ private:
 
     db::Database& database_;
     const db::Pool* const pool_;
-    const Table table_;
+    const TableSpec table_;
     const std::string dead_letter_table_;
     const preflight::Features features_;
     std::mutex mutex_; // lets one worker check for all

@@ -24,9 +24,9 @@ bool is_caused_by_job(const Error& failure, const Decision& decision) {
 
 } // namespace
 
-bool keeps_place(const Decision& decision, const Table& table) noexcept {
+bool keeps_place(const Decision& decision, const TableSpec& table) noexcept {
     if (!decision.outcome || decision.outcome == retry()) return true;
-    return has_delay(*decision.outcome) && !table.has(Role::retry_after);
+    return has_delay(*decision.outcome) && !table.has(Role::due_at);
 }
 
 bool is_stuck(const Job& job, const Error& failure) {
@@ -45,7 +45,7 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
     const bool first_delay = record_locked(job, failure, custom_sql, now) &&
                              backoff_.record_return(job.id(), job.partition_key(), now);
     if (outcome && outcome->delay().count() > 0 && failure == nullptr && !custom_sql &&
-        !queue_.table.has(Role::retry_after))
+        !queue_.table.has(Role::due_at))
         backoff_.delay(job.id(), job.partition_key(), now + outcome->delay());
     if (!backoff_.empty()) active_ = true;
     lock.unlock();

@@ -14,7 +14,7 @@
 namespace rowq::detail::consume {
 
 // Whether a decision makes its job due again at once, in its old position.
-[[nodiscard]] bool keeps_place(const Decision& decision, const Table& table) noexcept;
+[[nodiscard]] bool keeps_place(const Decision& decision, const TableSpec& table) noexcept;
 
 // Whether the database refused to postpone or dead-letter a job that was not even run. Claims then
 // skip that job for a while, because pausing all claims would starve the jobs behind it.

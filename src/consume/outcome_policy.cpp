@@ -255,9 +255,9 @@ Decision OutcomePolicy::after_outcome(
     }
     const bool asked_for_retry = is_retry(outcome);
     outcome = capped(outcome, options_, job.attempt());
-    if (has_delay(outcome) && !queue_.table.has(Role::retry_after) &&
-        !warned_no_retry_after_.exchange(true))
-        reporter_.warn("the table has no retry_after column, so only this process delays retries; "
+    if (has_delay(outcome) && !queue_.table.has(Role::due_at) &&
+        !warned_no_due_at_.exchange(true))
+        reporter_.warn("the table has no due_at column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
     Decision decision{outcome, Reason::normal, queue_.due_time(outcome.delay())};
     if (!job.failure_message.empty())

@@ -63,7 +63,7 @@ private:
     const Reporter& reporter_;
     std::stop_token shutdown_;
     std::atomic<bool> cannot_read_requests_ = false;
-    std::atomic<bool> warned_no_retry_after_ = false;
+    std::atomic<bool> warned_no_due_at_ = false;
 };
 
 } // namespace rowq::detail::consume

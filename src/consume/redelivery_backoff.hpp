@@ -14,7 +14,7 @@
 
 namespace rowq::detail::consume {
 
-// A job can come back with no delay or attempt written to its row: the table has no retry_after
+// A job can come back with no delay or attempt written to its row: the table has no due_at
 // column, the handler dropped its delivery, or the session that held the row lock ended. This class
 // keeps the missing backoff and attempt count in memory, and says which jobs claims must exclude.
 //

@@ -12,10 +12,10 @@ Outcome after_failure(const SubscriptionOptions& options, int attempt, double ji
 }
 
 std::optional<Outcome> decode_error_outcome(
-    const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
+    const TableSpec& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     if (options.on_decode_error) return *options.on_decode_error;
     if (!options.dead_letter.empty() || table.has_dead_state()) return dead_letter();
-    if (table.has(Role::retry_after)) return after_failure(options, attempt, jitter);
+    if (table.has(Role::due_at)) return after_failure(options, attempt, jitter);
     return std::nullopt;
 }
 

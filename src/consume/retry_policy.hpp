@@ -25,7 +25,7 @@ namespace rowq::detail::consume {
 
 // The outcome for a job that cannot be decoded. Empty: skip the job and leave its row unchanged.
 [[nodiscard]] std::optional<Outcome> decode_error_outcome(
-    const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
+    const TableSpec& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
 // Turns a retry into a dead letter once the job has reached max_attempts.
 [[nodiscard]] Outcome capped(

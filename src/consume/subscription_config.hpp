@@ -13,7 +13,7 @@
 namespace rowq::detail::consume {
 
 struct SubscriptionConfig {
-    Table table;
+    TableSpec table;
     std::string queue;
     bool row_mode = false;
     Handler handler;

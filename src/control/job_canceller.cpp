@@ -37,7 +37,7 @@ bool has_fingerprint(const db::Result& row, std::int64_t fingerprint) {
     return own == 0 || own == fingerprint;
 }
 
-Table without_filter(Table table, const claim::Queue& queue, const sql::Catalog& catalog) {
+TableSpec without_filter(TableSpec table, const claim::Queue& queue, const sql::Catalog& catalog) {
     if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();
     table.set_lease(queue.lease);
@@ -52,14 +52,14 @@ claim::Ending ending_of(sql::CancelEffect effect) noexcept {
 }
 
 QueueCanceller::QueueCanceller(
-    const claim::Queue& queue, const Table& table, sql::CancelEffect effect, db::Limits limits)
+    const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect, db::RunOptions limits)
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
       canceller_(queue.database, view_, effect, limits) {}
 
 JobCanceller::JobCanceller(
-    db::Database& database, const sql::JobView& view, sql::CancelEffect effect, db::Limits limits)
+    db::Database& database, const sql::JobView& view, sql::CancelEffect effect, db::RunOptions limits)
     : database_(database),
       t_(view.t),
       effect_(effect),

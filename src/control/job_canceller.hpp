@@ -20,7 +20,7 @@ class JobCanceller {
 public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-        db::Limits limits);
+        db::RunOptions limits);
 
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
@@ -47,7 +47,7 @@ private:
     db::Database& database_;
     const sql::TableSql& t_;
     sql::CancelEffect effect_;
-    db::Limits limits_;
+    db::RunOptions limits_;
     sql::CancelStatements statements_;
 };
 
@@ -56,7 +56,7 @@ class QueueCanceller {
 public:
     // `table` is the description that the subscription was given.
     QueueCanceller(
-        const claim::Queue& queue, const Table& table, sql::CancelEffect effect, db::Limits limits);
+        const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect, db::RunOptions limits);
     QueueCanceller(const QueueCanceller&) = delete;
     QueueCanceller& operator=(const QueueCanceller&) = delete;
 
@@ -64,7 +64,7 @@ public:
 
 private:
     const sql::Catalog catalog_;
-    const Table table_;
+    const TableSpec table_;
     const sql::JobView view_;
     const JobCanceller canceller_;
 };

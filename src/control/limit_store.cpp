@@ -74,7 +74,7 @@ std::vector<Limit> decode_limits(const db::Result& rows) {
     return merged;
 }
 
-LimitStore::LimitStore(db::Database& database, std::string_view job_table, db::Limits limits)
+LimitStore::LimitStore(db::Database& database, std::string_view job_table, db::RunOptions limits)
     : database_(database), limits_(limits), schema_(database, job_table) {}
 
 TableAccess LimitStore::locate() {

@@ -22,7 +22,7 @@ namespace rowq::detail::control {
 class LimitStore {
 public:
     // Does not connect. `limits` apply to every statement.
-    LimitStore(db::Database& database, std::string_view job_table, db::Limits limits);
+    LimitStore(db::Database& database, std::string_view job_table, db::RunOptions limits);
 
     // Looks for the tables of limits. The other methods require that they were found.
     [[nodiscard]] TableAccess locate();
@@ -49,7 +49,7 @@ private:
     std::int64_t write(std::span<const db::Call> calls);
 
     db::Database& database_;
-    db::Limits limits_;
+    db::RunOptions limits_;
     Schema schema_;
     std::shared_ptr<const sql::LimitSql> sql_;
 };

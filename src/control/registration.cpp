@@ -16,7 +16,7 @@ constexpr std::array<std::string_view, 3> claim_names{"row-lock", "lease", "advi
 
 } // namespace
 
-Registration registration_of(const Table& table) {
+Registration registration_of(const TableSpec& table) {
     Registration settings{std::string(claim_names.at(static_cast<std::size_t>(table.strategy())))};
     for (const auto& part : table.lock_key())
         settings.lock_key += part.is_column ? fmt::format("{{{}}}", part.text) : part.text;
@@ -32,7 +32,7 @@ bool is_default_lock_key(std::string_view key) noexcept {
             key.find_first_of("{}") == key.size() - plain_lock_key.size());
 }
 
-Table with_registered_key(Table table, const std::optional<Registration>& registered) {
+TableSpec with_registered_key(TableSpec table, const std::optional<Registration>& registered) {
     if (registered && is_default_lock_key(registered->lock_key) &&
         registration_of(table).lock_key == plain_lock_key)
         table.set_lock_key(registered->lock_key);

@@ -7,14 +7,14 @@
 
 namespace rowq::detail::control {
 
-[[nodiscard]] Registration registration_of(const Table& table);
+[[nodiscard]] Registration registration_of(const TableSpec& table);
 
 // A description cannot know the default lock key of its table, because that depends on the schema
 // and on the version of rowq that registered the table. It has the key "{id}" instead, which stands
 // for the registered key if that is a default one.
 inline constexpr std::string_view plain_lock_key = "{id}";
 [[nodiscard]] bool is_default_lock_key(std::string_view key) noexcept;
-[[nodiscard]] Table with_registered_key(Table table, const std::optional<Registration>& registered);
+[[nodiscard]] TableSpec with_registered_key(TableSpec table, const std::optional<Registration>& registered);
 
 // Parses Registration::claim. Empty for an unknown name.
 [[nodiscard]] std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept;

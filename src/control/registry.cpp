@@ -43,7 +43,7 @@ std::optional<Registration> read_registration(Schema& schema) {
         schema.read(schema.statements().select_registration()), schema.job_table());
 }
 
-void require_no_conflict(Schema& schema, const Table& table) {
+void require_no_conflict(Schema& schema, const TableSpec& table) {
     const auto stored = read_registration(schema);
     const auto wanted = registration_of(with_registered_key(table, stored));
     if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
@@ -68,7 +68,7 @@ bool may_be_hidden(Schema& schema) try {
     throw;
 }
 
-void check_job_table(Schema& schema, const Table& table) {
+void check_job_table(Schema& schema, const TableSpec& table) {
     const auto catalog = schema.job_table_catalog();
     if (catalog.columns.empty())
         throw_schema_error(
@@ -113,7 +113,7 @@ Lookup look_up_registration(
     });
 }
 
-Table with_registered_key(db::Database& database, Table table) {
+TableSpec with_registered_key(db::Database& database, TableSpec table) {
     if (registration_of(table).lock_key != plain_lock_key) return table;
     Schema schema(database, table.name());
     const auto found = look_up_registration(schema);
@@ -138,7 +138,7 @@ std::string default_lock_key(Schema& schema, bool has_no_workers) {
     return has_no_workers ? schema.statements().own_lock_key() : std::string(plain_lock_key);
 }
 
-void register_table(Schema& schema, const Table& table, const RegisterOptions& options) {
+void register_table(Schema& schema, const TableSpec& table, const RegisterOptions& options) {
     check_job_table(schema, table);
     if (schema.locate(sql::registrations_table) == TableAccess::missing)
         throw_schema_error(
@@ -162,7 +162,7 @@ bool unregister_table(Schema& schema) {
            schema.write(schema.statements().delete_registration()) > 0;
 }
 
-void prepare_for_creation(Schema& schema, const Table& table) {
+void prepare_for_creation(Schema& schema, const TableSpec& table) {
     const auto registered = look_up_registration(schema).registration;
     if (!registered || *registered == registration_of(with_registered_key(table, registered)))
         return;
@@ -172,7 +172,7 @@ void prepare_for_creation(Schema& schema, const Table& table) {
     require_no_conflict(schema, table);
 }
 
-preflight::Findings RegistrationCheck::check(const Table& table) {
+preflight::Findings RegistrationCheck::check(const TableSpec& table) {
     using preflight::Finding, preflight::Severity;
     if (!tables_.contains(table.name())) {
         Schema schema(database_, table.name());

@@ -17,7 +17,7 @@ namespace rowq::detail::control {
 // See the functions of the same names in <rowq/control.hpp>. Only the claim settings of `table`
 // are used, not its columns.
 [[nodiscard]] std::optional<Registration> find_registration(Schema& schema);
-void register_table(Schema& schema, const Table& table, const RegisterOptions& options = {});
+void register_table(Schema& schema, const TableSpec& table, const RegisterOptions& options = {});
 bool unregister_table(Schema& schema);
 
 struct Lookup {
@@ -33,7 +33,7 @@ struct Lookup {
 
 // Looks the registration up if the table's lock key is "{id}"; see plain_lock_key. Throws `schema`
 // if the user may not read it.
-[[nodiscard]] Table with_registered_key(db::Database& database, Table table);
+[[nodiscard]] TableSpec with_registered_key(db::Database& database, TableSpec table);
 
 // The lock key to register if the user has chosen none. Workers that are running never notice a
 // registration, so a table gets a key of its own only if the caller knows that it `has_no_workers`
@@ -42,7 +42,7 @@ struct Lookup {
 
 // Call before creating `table`. Removes the registration that a dropped table of that name has
 // left behind. Throws `invalid_config` if the table exists and is registered differently.
-void prepare_for_creation(Schema& schema, const Table& table);
+void prepare_for_creation(Schema& schema, const TableSpec& table);
 
 // The startup check that compares subscriptions with the registrations of their tables.
 // Reads each table's registration once, so use a new object for each attempt to start.
@@ -51,7 +51,7 @@ public:
     explicit RegistrationCheck(db::Database& database) noexcept : database_(database) {}
 
     // Returns an error for a conflict. Each warning is returned once per table.
-    [[nodiscard]] preflight::Findings check(const Table& table);
+    [[nodiscard]] preflight::Findings check(const TableSpec& table);
 
 private:
     struct Known {

@@ -48,7 +48,7 @@ void Schema::require(TableAccess access, std::string_view feature, std::string_v
 
 sql::Catalog Schema::job_table_catalog() {
     const auto& dialect = sql::dialect_for(database_.kind());
-    const Table table(Access::description(rowq::table(job_table_).id("id")));
+    const TableSpec table(Access::description(rowq::table(job_table_).id("id")));
     const auto columns = read(dialect.catalog_columns(table).query().text());
     const auto indexes = read(dialect.catalog_indexes(table).query().text());
     return sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);

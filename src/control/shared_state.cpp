@@ -131,7 +131,7 @@ bool is_unavailable(const Error& error) noexcept {
            (error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect);
 }
 
-SharedState::SharedState(db::Database& database, std::string_view job_table, db::Limits limits)
+SharedState::SharedState(db::Database& database, std::string_view job_table, db::RunOptions limits)
     : database_(database), limits_(limits), schema_(database, job_table) {}
 
 TableAccess SharedState::locate() {

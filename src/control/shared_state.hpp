@@ -75,7 +75,7 @@ using CountersByQueue = std::map<std::string, Counters>;
 class SharedState {
 public:
     // Does not connect. `limits` apply to every statement.
-    SharedState(db::Database& database, std::string_view job_table, db::Limits limits);
+    SharedState(db::Database& database, std::string_view job_table, db::RunOptions limits);
 
     // Looks for the control tables. The other methods require that they were found to be readable.
     [[nodiscard]] TableAccess locate();
@@ -133,7 +133,7 @@ private:
     void write_with_counters(db::Call call, const CountersByQueue& counters) const;
 
     db::Database& database_;
-    db::Limits limits_;
+    db::RunOptions limits_;
     Schema schema_;
     sql::SharedStateSql sql_{schema_.statements()};
     std::map<Key, InEffect> in_effect_;

@@ -61,7 +61,7 @@ constexpr std::chrono::minutes review_interval{1};
 constexpr int max_lock_timeouts = 10;
 
 // A blocked statement must give up soon, because one service runs all schedules of the table.
-db::Limits runner_limits(const db::Database& database) {
+db::RunOptions runner_limits(const db::Database& database) {
     auto limits = database.lock_limits(std::chrono::milliseconds(500));
     limits.response = std::min<std::chrono::milliseconds>(limits.response, std::chrono::seconds(5));
     return limits;
@@ -161,7 +161,7 @@ std::vector<UpcomingRun> ScheduleRunner::review() try {
 // If the reply to the commit is lost, the next reading of the row shows what happened.
 bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     const auto jobs_of = [this](const Schedule& schedule) -> const ScheduledJobs& {
-        const Table& table = callbacks_.description(schedule);
+        const TableSpec& table = callbacks_.description(schedule);
         return jobs_.try_emplace(&table, store_.database(), table, store_.limits()).first->second;
     };
     const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);

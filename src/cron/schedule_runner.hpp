@@ -67,7 +67,7 @@ public:
     struct Callbacks {
         std::function<bool()> may_have_schedules; // nothing is sent while this returns false
         // The description with which to insert a schedule's jobs. It must outlive the runner.
-        std::function<const Table&(const Schedule&)> description;
+        std::function<const TableSpec&(const Schedule&)> description;
         std::function<void(std::string_view queue)> enqueued;
         std::function<void(std::string_view text)> warn;
     };
@@ -95,7 +95,7 @@ private:
     const Callbacks callbacks_;
     ScheduleStore store_;
     // Read again after a failure, to follow schema changes.
-    std::map<const Table*, ScheduledJobs> jobs_;
+    std::map<const TableSpec*, ScheduledJobs> jobs_;
     RunPlanner planner_;
     bool is_located_ = false;
     bool expects_runs_ = false; // the next step is for a run, so it reads more than one

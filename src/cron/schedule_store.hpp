@@ -32,10 +32,10 @@ struct UpcomingRun {
 class ScheduleStore {
 public:
     // Does not connect. `limits` apply to every statement.
-    ScheduleStore(db::Database& database, std::string_view job_table, db::Limits limits);
+    ScheduleStore(db::Database& database, std::string_view job_table, db::RunOptions limits);
 
     [[nodiscard]] db::Database& database() const noexcept { return database_; }
-    [[nodiscard]] const db::Limits& limits() const noexcept { return limits_; }
+    [[nodiscard]] const db::RunOptions& limits() const noexcept { return limits_; }
 
     // Looks for the table. The other methods require that it was found.
     [[nodiscard]] control::TableAccess locate();
@@ -87,7 +87,7 @@ private:
         const std::string& progress) const;
 
     db::Database& database_;
-    db::Limits limits_;
+    db::RunOptions limits_;
     control::Schema schema_;
     sql::ScheduleSql sql_{schema_.statements()};
 };

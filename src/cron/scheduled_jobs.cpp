@@ -26,7 +26,7 @@ Value scheduled_payload(const std::string& payload) {
 
 } // namespace
 
-ScheduledJobs::ScheduledJobs(db::Database& database, Table table, db::Limits limits)
+ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOptions limits)
     : database_(database),
       dialect_(sql::dialect_for(database.kind())),
       table_(std::move(table)),
@@ -106,7 +106,7 @@ std::optional<Id> ScheduledJobs::insert(
             .partition_key = schedule.partition_key ? Value(*schedule.partition_key) : Value(),
             .values = values};
         const auto statement = sql::insert_jobs(dialect_, table_, shape);
-        const auto due_at = table_.time(Role::retry_after).round_due_time(now, now);
+        const auto due_at = table_.time(Role::due_at).round_due_time(now, now);
         const auto result = query::run_in(transaction)(query::bind(
             statement, {.queue = schedule.queue, .now = now, .due_at = due_at, .row = &row}));
 
@@ -164,7 +164,7 @@ PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run)
 
     PushOptions options{.priority = schedule.priority};
     if (!options.priority && needs_value(Role::priority)) options.priority = 0;
-    if (needs_value(Role::retry_after)) options.delay = std::chrono::microseconds(0);
+    if (needs_value(Role::due_at)) options.delay = std::chrono::microseconds(0);
     if (has_undescribed_headers)
         options.columns.emplace("headers", join_json_object(headers));
     else if (!headers.empty())

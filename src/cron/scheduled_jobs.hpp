@@ -17,7 +17,7 @@ namespace rowq::detail::cron {
 class ScheduledJobs {
 public:
     // Reads the table's columns. Throws `schema` if the table or its payload column is missing.
-    ScheduledJobs(db::Database& database, Table table, db::Limits limits);
+    ScheduledJobs(db::Database& database, TableSpec table, db::RunOptions limits);
 
     // Throws `invalid_config` if the table cannot store the schedule's jobs as it defines them.
     void check(const Schedule& schedule) const;
@@ -42,8 +42,8 @@ private:
 
     db::Database& database_;
     const sql::Dialect& dialect_;
-    Table table_;
-    db::Limits limits_;
+    TableSpec table_;
+    db::RunOptions limits_;
     sql::Catalog catalog_;
 };
 

@@ -19,7 +19,7 @@
 
 namespace rowq::detail::db {
 
-struct Limits {
+struct RunOptions {
     // Response timeout, used if shorter than the statement timeout. On SQLite it limits the wait
     // for the write lock.
     std::chrono::milliseconds response = std::chrono::milliseconds::max();
@@ -44,7 +44,7 @@ public:
 struct Frame {
     bool begin = false;  // open a transaction first
     bool commit = false; // commit after the last call
-    Limits limits = {};  // `lock` and `isolation` apply only with `begin`
+    RunOptions limits = {};  // `lock` and `isolation` apply only with `begin`
     // If set, the statements wait for other sessions' locks without a time limit, and this observer
     // is notified while they do. The statement timeout still limits other delays, and the shutdown
     // deadline limits every wait.

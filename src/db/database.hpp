@@ -168,7 +168,7 @@ public:
 
     // Runs read-only calls on any connection. They see all earlier commits. On a server this is
     // write(), with its retry. On SQLite, only reads of an in-memory database queue behind writers.
-    virtual Results read(std::span<const Call> calls, Limits limits = {}) = 0;
+    virtual Results read(std::span<const Call> calls, RunOptions limits = {}) = 0;
 
     // Runs `work` in a write transaction that is committed when this returns. `work` is called
     // after the connection or SQLite's write lock has been acquired, must end with
@@ -177,10 +177,10 @@ public:
     // On SQLite, the process's single writer commits queued transactions together, and a failure in
     // one does not affect the others. The writer waits if the database is locked.
     using Work = std::function<Results(Transaction&)>;
-    virtual Results transact(const Work& work, Limits limits = {}) = 0;
+    virtual Results transact(const Work& work, RunOptions limits = {}) = 0;
 
     // Like transact(), for a fixed list of calls.
-    Results write(std::span<const Call> calls, Limits limits = {}) {
+    Results write(std::span<const Call> calls, RunOptions limits = {}) {
         if (calls.empty()) return {};
         return transact(
             [&](Transaction& transaction) { return transaction.finish(calls); }, limits);
@@ -189,7 +189,7 @@ public:
     // Opens a transaction that the caller may keep for a long time. Throws Error on failure. On
     // SQLite it occupies the process's single writer and blocks all other writes, so a thread
     // cannot open a second one.
-    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> open_transaction(Limits limits) = 0;
+    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) = 0;
 
     // Throws `database` if the database was opened read-only.
     virtual void check_writable() const {}
@@ -238,12 +238,12 @@ public:
     virtual void close() noexcept = 0;
 
     // Limits under which a statement waits at most `timeout` for another session's lock.
-    [[nodiscard]] Limits lock_limits(std::chrono::milliseconds timeout) const noexcept {
+    [[nodiscard]] RunOptions lock_limits(std::chrono::milliseconds timeout) const noexcept {
         if (kind() == Kind::sqlite) return {.response = timeout};
         return {.lock = timeout};
     }
 
-    // How long a statement with this Limits::lock may really block, with some slack. MySQL counts
+    // How long a statement with this RunOptions::lock may really block, with some slack. MySQL counts
     // whole seconds and checks for timeouts once a second.
     [[nodiscard]] std::chrono::milliseconds max_lock_wait(
         std::chrono::milliseconds limit) const noexcept {
@@ -261,7 +261,7 @@ private:
 };
 
 // Parses the connection URL and selects the driver, without connecting. Throws `connect` for an
-// invalid URL (the message omits passwords), and `dialect` if this build lacks the driver.
+// invalid URL (the message omits passwords), and `missing_driver` if this build lacks the driver.
 // Examples:
 //   postgresql://user@host1,host2:5433/db?target_session_attrs=read-write  (any libpq option)
 //   mysql://user@host/db

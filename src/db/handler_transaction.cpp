@@ -14,7 +14,7 @@ auto HandlerTransaction::with_connection(const Action& action) {
     const std::lock_guard lock(mutex_);
     if (closed_)
         throw Error(
-            ErrorCode::transaction_held,
+            ErrorCode::transaction_escaped,
             "the transaction has ended because its handler returned or the job's claim was "
             "lost");
     if (failure_)

@@ -14,7 +14,7 @@ namespace {
 [[noreturn]] [[maybe_unused]] void not_built(
     std::string_view database, std::string_view library, std::string_view package) {
     throw Error(
-        ErrorCode::dialect,
+        ErrorCode::missing_driver,
         fmt::format(
             "this build of rowq has no driver for {}: install {} (Debian package {}) and build "
             "rowq again",

@@ -13,7 +13,7 @@ namespace {
 
 class ServerTransaction final : public PooledTransaction {
 public:
-    ServerTransaction(PooledConnection connection, Limits limits)
+    ServerTransaction(PooledConnection connection, RunOptions limits)
         : connection_(std::move(connection)) {
         static_cast<void>(connection_->run({}, {.begin = true, .limits = limits}));
     }
@@ -52,7 +52,7 @@ Server ServerDatabase::server() {
 }
 
 // A read changes nothing, so its outcome is never in doubt.
-Results ServerDatabase::read(std::span<const Call> calls, Limits limits) try {
+Results ServerDatabase::read(std::span<const Call> calls, RunOptions limits) try {
     return write(calls, limits);
 } catch (const Error& error) {
     if (!error.outcome_unknown()) throw;
@@ -61,7 +61,7 @@ Results ServerDatabase::read(std::span<const Call> calls, Limits limits) try {
     throw Error(error.code(), error.text(), std::move(details));
 }
 
-Results ServerDatabase::transact(const Work& work, Limits limits) {
+Results ServerDatabase::transact(const Work& work, RunOptions limits) {
     for (bool again = false;; again = true) {
         try {
             return retry_on_moved_row([&] {
@@ -81,7 +81,7 @@ Results ServerDatabase::transact(const Work& work, Limits limits) {
     }
 }
 
-std::unique_ptr<PooledTransaction> ServerDatabase::open_transaction(Limits limits) {
+std::unique_ptr<PooledTransaction> ServerDatabase::open_transaction(RunOptions limits) {
     return std::make_unique<ServerTransaction>(pool_.acquire({}, true), limits);
 }
 

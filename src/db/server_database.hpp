@@ -20,9 +20,9 @@ public:
     explicit ServerDatabase(const Options& options);
 
     [[nodiscard]] Server server() override;
-    Results read(std::span<const Call> calls, Limits limits) override;
-    Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(Limits limits) override;
+    Results read(std::span<const Call> calls, RunOptions limits) override;
+    Results transact(const Work& work, RunOptions limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return &pool_; }
     [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override {

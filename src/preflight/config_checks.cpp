@@ -25,7 +25,7 @@ std::string dead_letter_table(const Request& request) {
 
 namespace {
 
-Findings check_bucket_columns(const Table& table, const sql::Catalog& catalog) {
+Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalog) {
     if (!table.bucketed()) return {};
     Findings findings;
     const auto* bucket = catalog.find(table.column(Role::bucket));

@@ -13,7 +13,7 @@
 namespace rowq::detail::preflight {
 
 struct Request {
-    Table table;
+    TableSpec table;
     const std::string& queue;
     bool writes = false;  // the handler writes in the job's transaction
     bool batches = false; // the handler takes batches

@@ -33,7 +33,7 @@ std::string status_value_hint(const sql::CatalogColumn& column, const Value& val
     return length && characters > *length ? "use a shorter value" : "";
 }
 
-void check_status(const Table& table, const sql::CatalogColumn& column, Findings& findings) {
+void check_status(const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
     for (const auto status : all_statuses) {
         if (!table.has(status)) continue;
         const auto hint = status_value_hint(column, table.value(status));
@@ -48,7 +48,7 @@ void check_status(const Table& table, const sql::CatalogColumn& column, Findings
 }
 
 void check_status_default(
-    const Table& table, const sql::CatalogColumn& column, Findings& findings) {
+    const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
     const auto is_default = [&](Status status) {
         const auto* text = std::get_if<std::string>(&table.value(status));
         return text != nullptr &&
@@ -66,14 +66,14 @@ void check_status_default(
 }
 
 // Whether jobs sort by a column of whole seconds, so that many tie and are sorted by their id.
-bool order_has_many_ties(const Table& table, const sql::Catalog& catalog) {
+bool order_has_many_ties(const TableSpec& table, const sql::Catalog& catalog) {
     const auto* column = catalog.find(table.column(table.order_role()));
     const auto type = column == nullptr ? "" : sql::lower(column->type);
     return type == "datetime" || type == "timestamp" || type.starts_with("timestamp(0)");
 }
 
 void check_attempt(
-    const Table& table, const sql::CatalogColumn& column, int max_attempts, Findings& findings) {
+    const TableSpec& table, const sql::CatalogColumn& column, int max_attempts, Findings& findings) {
     if (table.first_attempt() == 1 &&
         (column.default_value == "0" || column.default_value == "'0'"))
         findings.push_back(
@@ -130,7 +130,7 @@ std::vector<std::string> read_optional_texts(
 }
 
 // Ignores case, as the column's collation may.
-void check_status_constraint(db::Database& database, const Table& table, Findings& findings) {
+void check_status_constraint(db::Database& database, const TableSpec& table, Findings& findings) {
     const auto& column = table.column(Role::status);
     const auto allowed = checked_values(database, table, column);
     for (const auto status : all_statuses) {
@@ -150,7 +150,7 @@ void check_status_constraint(db::Database& database, const Table& table, Finding
 // Present times have 10 digits as seconds and 13 as milliseconds. Values that are too large only
 // cause a warning: one bad row would stay in the table and keep every worker from starting.
 void check_epoch_unit(
-    db::Database& database, const Table& table, const TableColumn& column, Findings& findings) {
+    db::Database& database, const TableSpec& table, const TableColumn& column, Findings& findings) {
     const bool in_seconds = column.format == TimeFormat::epoch_seconds;
     const auto values = sample_values(database, table, column.name, 10);
     const auto has_other_unit = [&](const std::string& value) {
@@ -169,7 +169,7 @@ void check_epoch_unit(
 
 } // namespace
 
-Findings check_role_options(const Table& table, const sql::Catalog& catalog, int max_attempts) {
+Findings check_role_options(const TableSpec& table, const sql::Catalog& catalog, int max_attempts) {
     Findings findings;
     for (const auto& described : table.columns()) {
         const auto* column = catalog.find(described.name);
@@ -186,7 +186,7 @@ Findings check_role_options(const Table& table, const sql::Catalog& catalog, int
     return findings;
 }
 
-Findings role_warnings(const Table& table, const sql::Catalog& catalog) {
+Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
     Findings findings;
     const auto* id = catalog.find(table.column(Role::id));
     const bool ordered = table.fifo() || table.keyed() || table.declares_order();
@@ -273,7 +273,7 @@ std::optional<Finding> check_id_reuse(const sql::TableSql& t, db::Kind kind) {
         Severity::notice};
 }
 
-std::optional<Finding> check_lease_length(const Table& table) {
+std::optional<Finding> check_lease_length(const TableSpec& table) {
     const auto* column = table.find(Role::locked_until);
     const auto declared = table.declared_lease().value_or(std::chrono::seconds(30));
     if (column == nullptr || !column->is_lease_start || declared == table.lease())
@@ -288,7 +288,7 @@ std::optional<Finding> check_lease_length(const Table& table) {
         "set the length on locked_at instead, for all consumers of this table", Severity::warning};
 }
 
-std::optional<Finding> check_filter(const sql::Dialect& dialect, const Table& table) {
+std::optional<Finding> check_filter(const sql::Dialect& dialect, const TableSpec& table) {
     if (!table.writes_running()) return std::nullopt;
     const auto tokens = sql::fragment_tokens(dialect, table.condition());
     for (const Role role : {Role::status, Role::attempt, Role::locked_until, Role::locked_by}) {
@@ -309,7 +309,7 @@ std::optional<Finding> check_filter(const sql::Dialect& dialect, const Table& ta
     return std::nullopt;
 }
 
-sql::Catalog read_catalog(db::Database& database, const Table& table) {
+sql::Catalog read_catalog(db::Database& database, const TableSpec& table) {
     const auto& dialect = sql::dialect_for(database.kind());
     const auto read = [&](const sql::Statement& statement) {
         return query::fetch(database, statement, {});
@@ -336,7 +336,7 @@ sql::Catalog read_catalog(db::Database& database, const Table& table) {
     return catalog;
 }
 
-Findings check_content(db::Database& database, const Table& table, const sql::Catalog& catalog) {
+Findings check_content(db::Database& database, const TableSpec& table, const sql::Catalog& catalog) {
     Findings findings;
     for (const auto& column : table.columns()) {
         if (column.time.is_epoch) check_epoch_unit(database, table, column, findings);
@@ -347,13 +347,13 @@ Findings check_content(db::Database& database, const Table& table, const sql::Ca
 }
 
 std::vector<std::string> sample_values(
-    db::Database& database, const Table& table, std::string_view column, int rows) {
+    db::Database& database, const TableSpec& table, std::string_view column, int rows) {
     return read_optional_texts(
         database, sql::select_sample(sql::dialect_for(database.kind()), table, column, rows));
 }
 
 std::vector<std::string> checked_values(
-    db::Database& database, const Table& table, std::string_view column) {
+    db::Database& database, const TableSpec& table, std::string_view column) {
     const auto texts =
         read_optional_texts(database, sql::select_check_constraints(database.kind(), table));
     return sql::values_allowed_by(sql::joined(texts, ", "), column);

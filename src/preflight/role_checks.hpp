@@ -10,10 +10,10 @@ namespace rowq::detail::preflight {
 
 // Returns an error for each status value, time format or attempt limit that its column cannot store.
 [[nodiscard]] Findings check_role_options(
-    const Table& table, const sql::Catalog& catalog, int max_attempts);
+    const TableSpec& table, const sql::Catalog& catalog, int max_attempts);
 
 // Returns warnings about a description that works, but probably not as intended.
-[[nodiscard]] Findings role_warnings(const Table& table, const sql::Catalog& catalog);
+[[nodiscard]] Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog);
 
 // Returns an error if a statement for one job could change a second row that has the same id.
 [[nodiscard]] std::optional<Finding> check_unique_id(const sql::TableSql& t);
@@ -22,27 +22,27 @@ namespace rowq::detail::preflight {
 [[nodiscard]] std::optional<Finding> check_id_reuse(const sql::TableSql& t, db::Kind kind);
 
 // Returns a warning if a subscription overrides the lease length of a locked_at column.
-[[nodiscard]] std::optional<Finding> check_lease_length(const Table& table);
+[[nodiscard]] std::optional<Finding> check_lease_length(const TableSpec& table);
 
 // Returns an error if a claim could make its own job fail the `where` condition.
-[[nodiscard]] std::optional<Finding> check_filter(const sql::Dialect& dialect, const Table& table);
+[[nodiscard]] std::optional<Finding> check_filter(const sql::Dialect& dialect, const TableSpec& table);
 
 // Compares a description with the table's CHECK constraints and with a sample of its rows.
 // Reads all that the catalog says about the table. The result has no columns if there is none.
-[[nodiscard]] sql::Catalog read_catalog(db::Database& database, const Table& table);
+[[nodiscard]] sql::Catalog read_catalog(db::Database& database, const TableSpec& table);
 
 // Finds status values that a constraint forbids, and epoch columns with the wrong unit. Sends no
 // query for a table without such columns.
 [[nodiscard]] Findings check_content(
-    db::Database& database, const Table& table, const sql::Catalog& catalog);
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog);
 
 // Some distinct values of a column in the first and last `rows` rows, as text. Empty if the user
 // may not read them.
 [[nodiscard]] std::vector<std::string> sample_values(
-    db::Database& database, const Table& table, std::string_view column, int rows);
+    db::Database& database, const TableSpec& table, std::string_view column, int rows);
 
 // The strings to which a CHECK constraint limits a column. Empty if there is no such constraint.
 [[nodiscard]] std::vector<std::string> checked_values(
-    db::Database& database, const Table& table, std::string_view column);
+    db::Database& database, const TableSpec& table, std::string_view column);
 
 } // namespace rowq::detail::preflight

@@ -44,7 +44,7 @@ constexpr Feature weights{"a key's weight", [](auto& r) { return !r.options.weig
 constexpr Feature strict{"strict order", [](auto& r) { return order_of(r) != FifoOrder::relaxed; }};
 constexpr Feature dead_head_blocks{
     "the FIFO order strict", [](auto& r) { return order_of(r) == FifoOrder::strict; }};
-constexpr Feature by_due_time{"order_by on the retry_after column", [](auto& r) {
+constexpr Feature by_due_time{"order_by on the due_at column", [](auto& r) {
                                   return r.table.declares_order_by_due_time();
                               }};
 constexpr Feature ordered_row_locks{"ordered delivery with row locks", [](auto& r) {

@@ -15,7 +15,7 @@
 namespace rowq::detail::preflight {
 
 Findings StartupChecks::check_table() {
-    const Table& table = request_.table;
+    const TableSpec& table = request_.table;
     findings_ = check_options(request_, database_.kind());
     try {
         // quote() throws if a name is too long.
@@ -40,7 +40,7 @@ Findings StartupChecks::check_table() {
 }
 
 Findings StartupChecks::check_operation(
-    const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock) {
+    const TableSpec& table, std::span<const sql::NamedStatement> statements, const Clock& clock) {
     Findings all;
     const auto add = [&](const Findings& more) { all.insert(all.end(), more.begin(), more.end()); };
     try {
@@ -55,7 +55,7 @@ Findings StartupChecks::check_operation(
 }
 
 Findings StartupChecks::check_access(
-    const Table& table, std::span<const sql::NamedStatement> statements) {
+    const TableSpec& table, std::span<const sql::NamedStatement> statements) {
     findings_.clear();
     check_dead_letter_columns();
     if (findings_.empty()) check_statements(statements);
@@ -65,7 +65,7 @@ Findings StartupChecks::check_access(
     return findings_;
 }
 
-Findings StartupChecks::schema_warnings(const Table& table) const {
+Findings StartupChecks::schema_warnings(const TableSpec& table) const {
     Findings warnings;
     if (table.fifo_order() == FifoOrder::strict && !request_.options.dead_letter.empty())
         warnings.push_back(
@@ -84,7 +84,7 @@ Findings StartupChecks::schema_warnings(const Table& table) const {
 }
 
 // InnoDB has only shared and exclusive row locks, and a foreign key's shared lock excludes rowq's.
-Findings StartupChecks::reference_warnings(const Table& table) const {
+Findings StartupChecks::reference_warnings(const TableSpec& table) const {
     const bool holds_rows = table.strategy() == ClaimStrategy::row_lock && !request_.writes;
     if (!holds_rows && !table.serializes_keys()) return {};
     std::vector<std::string> tables;
@@ -193,7 +193,7 @@ void StartupChecks::check_dead_letter_columns() try {
 
 // A dead letter that stays within the subscription's reach would run and move for ever.
 void StartupChecks::check_dead_letter_is_elsewhere() {
-    const Table& table = request_.table;
+    const TableSpec& table = request_.table;
     const std::string name = dead_letter_destination(request_);
     if (name.empty()) return;
     std::string problem;
@@ -233,7 +233,7 @@ Findings StartupChecks::check_clock(const Clock& clock) const {
     const bool lease = request_.table.strategy() == ClaimStrategy::lease;
     // Read the clock for every strategy: a database-based clock synchronizes on first use.
     const auto before = clock.now();
-    if (!lease && !request_.table.has(Role::retry_after)) return {};
+    if (!lease && !request_.table.has(Role::due_at)) return {};
     const auto result = read(dialect_.server_clock());
     const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
     const auto limit = lease ? request_.lease / 4 : max_clock_skew;

@@ -36,18 +36,18 @@ public:
     // Step 2: statements, privileges, clock, session timeouts and indexes. `table` is the
     // description that the statements were generated from.
     [[nodiscard]] Findings check_operation(
-        const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock);
+        const TableSpec& table, std::span<const sql::NamedStatement> statements, const Clock& clock);
 
     // The parts of step 2, for callers that report them separately. They throw database errors.
     [[nodiscard]] Findings check_access(
-        const Table& table, std::span<const sql::NamedStatement> statements);
+        const TableSpec& table, std::span<const sql::NamedStatement> statements);
     [[nodiscard]] Findings check_clock(const Clock& clock) const;
     [[nodiscard]] Findings check_session_timeouts() const;
-    [[nodiscard]] Findings schema_warnings(const Table& table) const;
+    [[nodiscard]] Findings schema_warnings(const TableSpec& table) const;
 
 private:
     [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
-    [[nodiscard]] Findings reference_warnings(const Table& table) const;
+    [[nodiscard]] Findings reference_warnings(const TableSpec& table) const;
     void check_server_and_cluster();
     void read_catalog();
     void check_table_topology();

@@ -15,7 +15,7 @@ namespace rowq::detail::preflight {
 
 namespace {
 
-std::optional<CitusTable> read_citus_table(db::Database& database, const Table& table) {
+std::optional<CitusTable> read_citus_table(db::Database& database, const TableSpec& table) {
     if (database.kind() != db::Kind::postgres ||
         query::fetch(database, sql::select_citus_extension(), {}).rows() == 0)
         return std::nullopt;
@@ -110,7 +110,7 @@ Findings check_topology(const Topology& topology, const Features& features) {
 }
 
 Topology read_topology(
-    db::Database& database, const Table& table, std::string_view dead_letter_table) {
+    db::Database& database, const TableSpec& table, std::string_view dead_letter_table) {
     Topology topology;
     if (const auto select = sql::select_foreign_tables(database.kind(), table, dead_letter_table)) {
         const auto names = query::fetch(database, *select, {});
@@ -140,7 +140,7 @@ std::string problem_with_destination(
     return fmt::format("the queue column treats it as equal to \"{}\"", queue);
 }
 
-bool is_job_table(db::Database& database, const Table& table, const std::string& name) {
+bool is_job_table(db::Database& database, const TableSpec& table, const std::string& name) {
     const auto statement = sql::select_is_job_table(database.kind(), table, table.named(name));
     return as_bool(query::fetch(database, statement, {}).at(0, 0)) == true;
 }

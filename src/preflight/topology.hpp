@@ -29,7 +29,7 @@ struct Topology {
 
 // `dead_letter_table` may be empty. Throws database errors.
 [[nodiscard]] Topology read_topology(
-    db::Database& database, const Table& table, std::string_view dead_letter_table);
+    db::Database& database, const TableSpec& table, std::string_view dead_letter_table);
 
 // For messages: "a Galera cluster".
 [[nodiscard]] std::string_view cluster_name(db::ClusterKind kind) noexcept;
@@ -47,6 +47,6 @@ struct Topology {
 
 // Whether the rows of the table `name` are rows of the job table. Throws database errors.
 [[nodiscard]] bool is_job_table(
-    db::Database& database, const Table& table, const std::string& name);
+    db::Database& database, const TableSpec& table, const std::string& name);
 
 } // namespace rowq::detail::preflight

@@ -31,7 +31,7 @@ std::string_view instead_of_setting(Role role) {
     case Role::data: return {};
     case Role::queue: return "name the queue instead (--queue)";
     case Role::priority: return "use the priority option (--priority)";
-    case Role::retry_after: return "use the delay option (--delay)";
+    case Role::due_at: return "use the delay option (--delay)";
     case Role::headers: return "use the headers option (--header)";
     case Role::unique_key: return "push a unique job instead (--unique)";
     case Role::payload: return "pass the value as the job's payload";
@@ -42,7 +42,7 @@ std::string_view instead_of_setting(Role role) {
 } // namespace
 
 ColumnValues::ColumnValues(
-    const Table& table, std::string_view queue, const PushOptions& options, std::size_t jobs)
+    const TableSpec& table, std::string_view queue, const PushOptions& options, std::size_t jobs)
     : table_(table),
       row_mode_(!table.has(Role::payload)),
       shape_{

@@ -19,7 +19,7 @@ public:
     // Throws `header` or `invalid_config` if the options do not fit the table. `table` must outlive
     // this object.
     ColumnValues(
-        const Table& table, std::string_view queue, const PushOptions& options, std::size_t jobs);
+        const TableSpec& table, std::string_view queue, const PushOptions& options, std::size_t jobs);
 
     [[nodiscard]] const sql::InsertShape& shape() const noexcept { return shape_; }
     // The JSON for the headers column, without the members that have their own columns.
@@ -37,7 +37,7 @@ private:
     void set(const std::string& name, Value value);
     [[nodiscard]] Value job_id(Value given) const;
 
-    const Table& table_;
+    const TableSpec& table_;
     bool row_mode_;
     sql::InsertShape shape_;
     std::string headers_ = "{}";

@@ -66,7 +66,7 @@ Inserts::Chunk Inserts::chunk(
     query::NewRow written{
         .attempt = t.table.first_attempt(), .status = t.table.value(Status::pending)};
     query::Inputs inputs{.row = &written};
-    const auto due_time = t.table.time(Role::retry_after);
+    const auto due_time = t.table.time(Role::due_at);
     const bool per_job = settings.size() > 1;
     const std::size_t end = std::min(count, next + max_rows);
     for (std::size_t bytes = 0; next < end && bytes < max_chunk_bytes; ++next) {

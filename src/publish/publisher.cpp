@@ -69,7 +69,7 @@ struct PublisherCore::State {
     std::weak_ptr<db::Database> broker_database;
     std::shared_ptr<const Clock> clock;
     std::weak_ptr<notify::Notifier> notifier;
-    Table table;
+    TableSpec table;
     std::string queue;
     bool row_mode;
     std::weak_ptr<Observer> observer;
@@ -101,7 +101,7 @@ Inserts::Settings PublisherCore::State::check(
                 "the push options set {}, but the table's description has no such column",
                 to_string(role)));
     };
-    require_column(options.delay || options.due_at, Role::retry_after);
+    require_column(options.delay || options.due_at, Role::due_at);
     require_column(options.priority.has_value(), Role::priority);
     require_column(options.headers && !table.has(Role::header_column), Role::headers);
     require_column(options.partition_key.has_value(), Role::partition_key);
@@ -181,7 +181,7 @@ public:
 
 private:
     void open_session();
-    void transact(const db::Database::Work& work, db::Limits limits);
+    void transact(const db::Database::Work& work, db::RunOptions limits);
     [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
 
@@ -216,7 +216,7 @@ void PublisherCore::Push::open_session() {
 // `limits` apply only to a transaction of rowq's own. Pushes that wait for a unique key must leave a
 // connection free, because the key's holder and lease renewals need one. Only a push that had to
 // wait accepts that limit: running handlers may hold all the connections that it allows.
-void PublisherCore::Push::transact(const db::Database::Work& work, db::Limits limits) {
+void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOptions limits) {
     if (session_) return db::write_atomically(*session_, work);
     if (handler_ != nullptr)
         return static_cast<void>(handler_->run(db::library_of(database_->kind()), work));
@@ -348,10 +348,10 @@ std::function<void()> PublisherCore::State::wake_callback(const std::string& wok
 PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
     : state_(new State{
-          database_of(broker), clock_of(broker), notifier_of(broker), Table(description),
+          database_of(broker), clock_of(broker), notifier_of(broker), TableSpec(description),
           std::string(queue), row_mode, observer_of(broker)}) {
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
-    const Table& table = state_->table;
+    const TableSpec& table = state_->table;
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())

@@ -395,7 +395,7 @@ bool UniquePush::insert(
 
 } // namespace
 
-UniqueTable UniqueTable::open(db::Kind kind, const Table& table, const Read& read) {
+UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read& read) {
     sql::ControlSql control(kind, table.name());
     const auto& dialect = control.dialect();
     const auto columns = read(dialect.catalog_columns(table).text());

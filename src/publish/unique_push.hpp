@@ -10,9 +10,9 @@ namespace rowq::detail {
 struct UniqueTable {
     using Read = std::function<db::Result(const std::string& statement)>;
     // Throws `schema` or `invalid_config`, with the remedy, if the table cannot have unique jobs.
-    [[nodiscard]] static UniqueTable open(db::Kind kind, const Table& table, const Read& read);
+    [[nodiscard]] static UniqueTable open(db::Kind kind, const TableSpec& table, const Read& read);
 
-    Table table; // with the registered lock key
+    TableSpec table; // with the registered lock key
     sql::ControlSql control;
     sql::UniqueJobSql jobs;
     sql::UniqueWindowSql windows;

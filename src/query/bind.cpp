@@ -37,12 +37,12 @@ Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_
         if (parameter == sql::Parameter::partition_key) return row->partition_key;
         if (written < row->values.size()) return std::move(row->values[written++]);
     }
-    throw Error(ErrorCode::dialect, "internal error: an insert is missing a column value");
+    throw Error(ErrorCode::database, "internal error: an insert is missing a column value");
 }
 
 const Position& cursor(const Inputs& inputs) {
     if (inputs.cursor != nullptr) return *inputs.cursor;
-    throw Error(ErrorCode::dialect, "internal error: a statement is missing its claim cursor");
+    throw Error(ErrorCode::database, "internal error: a statement is missing its claim cursor");
 }
 
 Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& written) {
@@ -99,7 +99,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::data: return argument_of_insert(parameter, inputs.row, written);
     case sql::Parameter::constant: break;
     }
-    throw Error(ErrorCode::dialect, "internal error: unknown statement parameter");
+    throw Error(ErrorCode::database, "internal error: unknown statement parameter");
 }
 
 // Reads an invalid attempt counter as 1, so that the job can still run.
@@ -188,7 +188,7 @@ RunCall run_in(db::Transaction& transaction) {
     return [&](const db::Call& call) { return std::move(transaction.run({&call, 1}).front()); };
 }
 
-RunCall run_in(db::Database& database, const db::Limits& limits) {
+RunCall run_in(db::Database& database, const db::RunOptions& limits) {
     return [&database, limits](const db::Call& call) {
         return std::move(database.write({&call, 1}, limits).front());
     };
@@ -260,7 +260,7 @@ void require_two_phase_commit(const RunCall& run, const sql::TableSql& t, Bucket
 }
 
 std::shared_ptr<const Failure> failure_record(
-    const Table& table, const sql::SettlementPlan::FailureLimits& limits,
+    const TableSpec& table, const sql::SettlementPlan::FailureLimits& limits,
     const FailedAttempt& failed) {
     constexpr std::size_t max_message_bytes = 2'000;
     constexpr std::size_t max_name_bytes = 255;

@@ -91,14 +91,14 @@ struct Inputs {
 };
 
 // Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.
-// Throws `dialect` if a required row value or cursor is missing.
+// Throws Error if a required row value or cursor is missing.
 [[nodiscard]] db::Call bind(const sql::Statement& statement, const Inputs& inputs);
 
 // Executes one call and returns its result.
 using RunCall = std::function<db::Result(const db::Call&)>;
 [[nodiscard]] RunCall run_in(db::Transaction& transaction);
 // Gives each call its own write transaction. `database` must outlive the result.
-[[nodiscard]] RunCall run_in(db::Database& database, const db::Limits& limits);
+[[nodiscard]] RunCall run_in(db::Database& database, const db::RunOptions& limits);
 
 // Runs one read-only statement and returns its result.
 [[nodiscard]] db::Result fetch(
@@ -157,7 +157,7 @@ struct FailedAttempt {
 
 // Cleans and truncates the text, so that the table's columns can store it.
 [[nodiscard]] std::shared_ptr<const Failure> failure_record(
-    const Table& table, const sql::SettlementPlan::FailureLimits& limits,
+    const TableSpec& table, const sql::SettlementPlan::FailureLimits& limits,
     const FailedAttempt& failed);
 
 } // namespace rowq::detail::query

@@ -81,7 +81,7 @@ std::string with_header_columns(
 } // namespace
 
 JsonColumns find_json_columns(
-    db::Database& database, const Table& table, const sql::Catalog& catalog) {
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog) {
     const auto& dialect = sql::dialect_for(database.kind());
     std::vector<Value> json_names;
     if (database.server().kind == db::Kind::mariadb)

@@ -13,7 +13,7 @@ namespace rowq::detail::query {
 
 // Lists the columns that the table delivers as JSON. Runs a query on MariaDB.
 [[nodiscard]] JsonColumns find_json_columns(
-    db::Database& database, const Table& table, const sql::Catalog& catalog);
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog);
 
 // Adds the header columns to `content.headers` and, with row_json, sets `content.payload`.
 // `values` starts with the values of `columns.headers` and `columns.row`.

@@ -56,7 +56,7 @@ Sql redriven_value(const TableSql& t, Role role, bool moves) {
     switch (role) {
     case Role::unique_slot: return redriven_slot(t, moves);
     case Role::attempt: return std::to_string(t.table.first_attempt());
-    case Role::retry_after: return t.time(role, Parameter::now);
+    case Role::due_at: return t.time(role, Parameter::now);
     case Role::status: return constant(t.table.value(Status::pending));
     case Role::locked_until:
     case Role::locked_by:
@@ -132,7 +132,7 @@ Sql is_deletable(const JobView& view, const JobFilter& filter, std::optional<Tim
 
 BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
-    const Sql due = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::now));
+    const Sql due = t.equals(Role::due_at, t.time(Role::due_at, Parameter::now));
     return bulk_change(
         t, matches_in_state(view, filter, JobState::delayed), {"UPDATE " + t.name + " SET " + due},
         RowChange::keeps_keys);

@@ -9,12 +9,12 @@
 
 namespace rowq::detail::sql {
 
-CancelEffect cancel_effect(const Table& table) noexcept {
+CancelEffect cancel_effect(const TableSpec& table) noexcept {
     if (table.has_dead_state()) return CancelEffect::mark_dead;
     return table.keeps_done_jobs() ? CancelEffect::mark_done : CancelEffect::discard;
 }
 
-bool supports_effect(const Table& table, CancelEffect effect) noexcept {
+bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept {
     if (effect == CancelEffect::mark_dead) return table.has_dead_state();
     return effect != CancelEffect::mark_done || table.keeps_done_jobs();
 }
@@ -66,7 +66,7 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
         t.statement(cancel_change(t, effect) + row)};
 }
 
-bool shares_lock_keys(const Table& table) {
+bool shares_lock_keys(const TableSpec& table) {
     return !table.lock_key().empty() && std::ranges::none_of(table.lock_key(), [&](auto& part) {
         return part.is_column && part.text == table.column(Role::id);
     });

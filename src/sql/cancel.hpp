@@ -9,9 +9,9 @@ namespace rowq::detail::sql {
 enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove };
 
 // The effect of cancelling: the dead state if the table has one, and otherwise that of drop().
-[[nodiscard]] CancelEffect cancel_effect(const Table& table) noexcept;
+[[nodiscard]] CancelEffect cancel_effect(const TableSpec& table) noexcept;
 // Whether the description has the columns for this effect.
-[[nodiscard]] bool supports_effect(const Table& table, CancelEffect effect) noexcept;
+[[nodiscard]] bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept;
 [[nodiscard]] RowChange row_change(CancelEffect effect) noexcept;
 
 // An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure.
@@ -33,7 +33,7 @@ struct CancelStatements {
 [[nodiscard]] CancelStatements cancel_statements(const JobView& view, CancelEffect effect);
 
 // Whether several jobs can have the same lock key, so that its lock does not tell which one runs.
-[[nodiscard]] bool shares_lock_keys(const Table& table);
+[[nodiscard]] bool shares_lock_keys(const TableSpec& table);
 
 // Returns a row if the job Parameter::id may be running without a lease: it is unfinished and, if
 // shares_lock_keys(), due by Parameter::now. On a server the value says whether the job's advisory

@@ -52,14 +52,14 @@ std::vector<std::string> terms_of(std::string_view condition) {
 }
 
 // The normalized condition that a pending job meets in the column `marker`.
-std::string pending_term(const Table& table, Role marker) {
+std::string pending_term(const TableSpec& table, Role marker) {
     const std::string& name = table.column(marker);
     if (marker != Role::status) return normalized(name + " is null");
     return normalized(name + " = " + constant(table.value(Status::pending)));
 }
 
 // True if the index covers all pending jobs. A partial index may exclude only other rows.
-bool holds_pending_jobs(const Table& table, const CatalogIndex& index) {
+bool holds_pending_jobs(const TableSpec& table, const CatalogIndex& index) {
     std::vector<std::string> implied{table.condition()};
     for (const Role marker : {Role::status, Role::processed_at, Role::failed_at}) {
         if (marker == Role::failed_at && table.dead_head_blocks()) continue;
@@ -69,7 +69,7 @@ bool holds_pending_jobs(const Table& table, const CatalogIndex& index) {
 }
 
 // Returns the columns, in normalized() form, that have one value in all pending jobs.
-std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& table) {
+std::vector<std::string> fixed_columns(const Dialect& dialect, const TableSpec& table) {
     auto fixed = columns_fixed_by_filter(dialect, table);
     for (const Role marker : table.finish_markers()) {
         if (marker == Role::status || dialect.index_features().ordered_after_null)
@@ -91,7 +91,7 @@ std::vector<std::string> key_columns(const Catalog& catalog, const CatalogIndex&
 // Among the `eligible` indexes on the queue columns followed by `order`, chooses the most
 // selective. Columns that are constant in pending jobs may appear anywhere before `order`.
 IndexChoice choose_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
     std::vector<std::string> wanted = table.indexed_queue_columns();
     const std::size_t prefix = wanted.size();
@@ -187,7 +187,7 @@ Catalog read_catalog(
     return catalog;
 }
 
-IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+IndexChoice choose_claim_index(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     // The index need not include the id after another column: ties are rare and cheap to sort.
 
     return choose_index(
@@ -196,13 +196,13 @@ IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const
 }
 
 IndexChoice choose_status_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     return choose_index(dialect, table, catalog, {}, [](const CatalogIndex& index) {
         return index.predicate.empty();
     });
 }
 
-IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+IndexChoice choose_lease_index(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     if (table.writes_running()) return choose_status_index(dialect, table, catalog);
     const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
     return choose_index(
@@ -218,7 +218,7 @@ bool holds_rows(const CatalogIndex& index, std::string_view condition) {
     });
 }
 
-std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const Table& table) {
+std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const TableSpec& table) {
     const bool nulls = dialect.index_features().ordered_after_null;
     std::vector<std::string> fixed;
     constexpr std::array<std::string_view, 5> complex{"or", "xor", "(", "case", "between"};

@@ -71,21 +71,21 @@ struct IndexChoice {
 
 // Chooses the index that yields the due rows of a queue in claim order without sorting.
 [[nodiscard]] IndexChoice choose_claim_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog);
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // Chooses the index that finds the rows of a queue that have any one status.
 [[nodiscard]] IndexChoice choose_status_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog);
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // Chooses the index that finds the leased rows of a FIFO group, or those with a running status.
 [[nodiscard]] IndexChoice choose_lease_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog);
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // Whether the index has all rows that meet `condition`, judging by the terms of its predicate.
 [[nodiscard]] bool holds_rows(const CatalogIndex& index, std::string_view condition);
 
 // The columns, in lower case, that a `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
 [[nodiscard]] std::vector<std::string> columns_fixed_by_filter(
-    const Dialect& dialect, const Table& table);
+    const Dialect& dialect, const TableSpec& table);
 
 } // namespace rowq::detail::sql

@@ -29,7 +29,7 @@ bool must_be_nullable(Role role) {
 
 // Checks the id column against its declared IdFormat. Returns whether that decides on its type.
 bool check_id_format(
-    const Table& table, const CatalogColumn& id, bool is_binary,
+    const TableSpec& table, const CatalogColumn& id, bool is_binary,
     std::vector<std::string>& problems) {
     const auto report = [&](std::string_view fix) {
         problems.push_back(fmt::format("column \"{}\" is {}; {}", id.name, id.type, fix));
@@ -52,7 +52,7 @@ bool check_id_format(
 
 // Checks columns against lists of accepted types. SQLite has type affinities instead.
 struct TypeCheck {
-    const Table& table;
+    const TableSpec& table;
     const Catalog& catalog;
     std::vector<std::string> problems = {}; // one message per failed check
 
@@ -152,7 +152,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::attempt:
         return type_contains(column, {"int"}) ? ""
                                               : affinity_problem(column, role, "an INTEGER column");
-    case Role::retry_after:
+    case Role::due_at:
     case Role::locked_until:
     case Role::failed_at:
     case Role::created_at:
@@ -255,7 +255,7 @@ std::int32_t max_counter(const CatalogColumn& column) {
     return std::numeric_limits<std::int32_t>::max();
 }
 
-std::vector<std::string> postgres_type_problems(const Table& table, const Catalog& catalog) {
+std::vector<std::string> postgres_type_problems(const TableSpec& table, const Catalog& catalog) {
     TypeCheck check{table, catalog};
     check.need(
         Role::id,
@@ -278,7 +278,7 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
     return check.problems;
 }
 
-std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& catalog) {
+std::vector<std::string> mysql_type_problems(const TableSpec& table, const Catalog& catalog) {
     TypeCheck check{table, catalog};
     for (const Role role : {Role::id, Role::partition_key})
         check.need(
@@ -300,7 +300,7 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
     return check.problems;
 }
 
-std::vector<std::string> sqlite_type_problems(const Table& table, const Catalog& catalog) {
+std::vector<std::string> sqlite_type_problems(const TableSpec& table, const Catalog& catalog) {
     std::vector<std::string> problems;
     for (const auto& described : table.columns()) {
         const auto* column = catalog.find(described.name);
@@ -317,11 +317,11 @@ std::vector<std::string> sqlite_type_problems(const Table& table, const Catalog&
 }
 
 std::vector<std::string> mysql_type_warnings(
-    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     std::vector<std::string> texts;
     const auto* due =
-        table.has(Role::retry_after) ? catalog.find(table.column(Role::retry_after)) : nullptr;
-    if (due != nullptr && table.find(Role::retry_after)->format == TimeFormat::timestamp &&
+        table.has(Role::due_at) ? catalog.find(table.column(Role::due_at)) : nullptr;
+    if (due != nullptr && table.find(Role::due_at)->format == TimeFormat::timestamp &&
         due->type.find('(') == std::string::npos)
         texts.push_back(
             "column \"" + due->name +

@@ -13,7 +13,7 @@ namespace rowq::detail::sql {
 
 ControlSql::ControlSql(db::Kind kind, std::string_view job_table)
     : kind_(kind), dialect_(dialect_for(kind)) {
-    const Table table(Access::description(rowq::table(job_table).id("id")));
+    const TableSpec table(Access::description(rowq::table(job_table).id("id")));
     static_cast<void>(dialect_.quote_table(job_table)); // throws if a part is too long
     schema_ = table.schema();
     relation_ = table.relation();

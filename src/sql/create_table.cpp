@@ -51,7 +51,7 @@ std::string postgres_identity_columns(const InitOptions& options) {
 }
 
 std::vector<std::string> with_init_indexes(
-    std::string create_table, const Dialect& dialect, const Table& table) {
+    std::string create_table, const Dialect& dialect, const TableSpec& table) {
     auto statements = required_indexes_ddl(dialect, table);
     statements.insert(statements.begin(), std::move(create_table));
     if (table.has(Role::failed_at)) statements.push_back(dead_index_ddl(dialect, table));
@@ -80,7 +80,7 @@ Description init_description(const InitOptions& options) {
                      .id("id", generated)
                      .queue("queue")
                      .priority("priority", generated)
-                     .retry_after("retry_after", generated)
+                     .due_at("retry_after", generated)
                      .attempt("attempt", generated)
                      .headers("headers", generated)
                      .payload("payload");
@@ -103,8 +103,8 @@ Description init_description(const InitOptions& options) {
 
 // Without partial indexes, those for reading all FIFO groups differ from those for reading one, but
 // serve both.
-Table indexed_init_table(const Dialect& dialect, const InitOptions& options) {
-    Table table(init_description(options));
+TableSpec indexed_init_table(const Dialect& dialect, const InitOptions& options) {
+    TableSpec table(init_description(options));
     if (table.fifo() && !dialect.index_features().partial) table.read_all_groups();
     if (table.keyed() && !table.fifo()) table.make_fair();
     return table;
@@ -114,7 +114,7 @@ Table indexed_init_table(const Dialect& dialect, const InitOptions& options) {
 // rows of a page at once, so they use 50: that halves their cost without using more space overall.
 // Autovacuum runs often because every job leaves dead tuples.
 std::vector<std::string> postgres_create_table(const Dialect& dialect, const InitOptions& options) {
-    const Table table = indexed_init_table(dialect, options);
+    const TableSpec table = indexed_init_table(dialect, options);
     auto text = create_with_columns(
         dialect, options,
         {postgres_identity_columns(options), "text", "integer", "timestamptz", "clock_timestamp()",
@@ -138,7 +138,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
 // indexes are declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
 std::vector<std::string> mysql_create_table(
     const Dialect& dialect, const InitOptions& options, std::size_t max_name) {
-    const Table table = indexed_init_table(dialect, options);
+    const TableSpec table = indexed_init_table(dialect, options);
     auto text = create_with_columns(
         dialect, options,
         {"id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY", "varchar(255)", "int", "datetime(6)",

@@ -17,7 +17,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] InitOptions with_existing_columns(InitOptions options, const Catalog& catalog);
 
 // The table whose required_indexes() `rowq init` creates.
-[[nodiscard]] Table indexed_init_table(const Dialect& dialect, const InitOptions& options);
+[[nodiscard]] TableSpec indexed_init_table(const Dialect& dialect, const InitOptions& options);
 
 // The implementations of Dialect::init_ddl().
 [[nodiscard]] std::vector<std::string> postgres_create_table(

@@ -164,7 +164,7 @@ std::string unlock_in_claim(
 // As a subquery, the text cannot be a statement that changes jobs. Its LIMIT makes every database
 // keep its order.
 Statement custom_claim(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text) {
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog, std::string_view text) {
     const TableSql t{dialect, table, catalog};
     const std::array known{
         NamedParameter{"due_jobs", {}}, NamedParameter{"limit", Parameter::limit},
@@ -192,7 +192,7 @@ Statement custom_claim(
 }
 
 Statement custom_fetch(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text) {
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog, std::string_view text) {
     const std::array known{NamedParameter{"ids", Parameter::ids}};
     const TableSql t{dialect, table, catalog};
     const std::string& id = table.column(Role::id);

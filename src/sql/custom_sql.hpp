@@ -51,11 +51,11 @@ inline constexpr std::string_view failed_unlock_sqlstate = "21000";
 // Wraps a custom `claim` query: expands {due_jobs}, and selects the id from the result by name.
 // Throws `invalid_config` if the query lacks {limit}.
 [[nodiscard]] Statement custom_claim(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text);
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog, std::string_view text);
 
 // Wraps a custom `fetch` query: expands {ids} to the id list, and selects the id and the
 // description's fetched columns from the result by name.
 [[nodiscard]] Statement custom_fetch(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text);
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog, std::string_view text);
 
 } // namespace rowq::detail::sql

@@ -19,7 +19,7 @@ std::string Dialect::quote_table(std::string_view name) const {
 }
 
 std::vector<std::string> Dialect::schema_warnings(
-    const Table& table, const Catalog& catalog) const {
+    const TableSpec& table, const Catalog& catalog) const {
     return index_advice(*this, table, catalog);
 }
 
@@ -36,7 +36,7 @@ const Dialect& dialect_for(db::Kind kind) {
     case db::Kind::mysql: return mysql_dialect();
     case db::Kind::mariadb: return mariadb_dialect();
     }
-    throw Error(ErrorCode::dialect, "internal error: no SQL dialect for this kind of database");
+    throw Error(ErrorCode::database, "internal error: no SQL dialect for this kind of database");
 }
 
 } // namespace rowq::detail::sql

@@ -117,7 +117,7 @@ public:
     // Builds all statements of a subscription. `dead_letter` names a queue if the table has a queue
     // column, otherwise a table. It is empty if there is none or custom SQL replaces a table move.
     [[nodiscard]] virtual QueuePlan plan(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
+        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
     // Converts an insert's placeholders to the native syntax, so that other clients can run it.
     [[nodiscard]] virtual std::string with_native_placeholders(std::string statement) const {
@@ -125,19 +125,19 @@ public:
     }
 
     // The catalog queries whose results read_catalog() parses.
-    [[nodiscard]] virtual Statement catalog_columns(const Table& table) const = 0;
-    [[nodiscard]] virtual Statement catalog_indexes(const Table& table) const = 0;
+    [[nodiscard]] virtual Statement catalog_columns(const TableSpec& table) const = 0;
+    [[nodiscard]] virtual Statement catalog_indexes(const TableSpec& table) const = 0;
     // Selects the unique indexes that cover all rows, sorted by name: the index and one of its
     // columns per row. The column is NULL for an expression.
-    [[nodiscard]] virtual Statement catalog_unique_keys(const Table& table) const = 0;
+    [[nodiscard]] virtual Statement catalog_unique_keys(const TableSpec& table) const = 0;
     // Selects "partitioned", "parent" or "view" (see TableKind), or no row for a plain table.
     // Only MySQL reports views: elsewhere their columns are nullable, which rules out an id.
-    [[nodiscard]] virtual std::optional<Statement> catalog_kind(const Table&) const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> catalog_kind(const TableSpec&) const { return {}; }
     // Whether the statements can fail on an ambiguous id; see Catalog::ids_may_repeat.
     [[nodiscard]] virtual bool checks_ids() const noexcept { return false; }
     // Selects the tables with a foreign key to this one, if the lock that such a key takes on a
     // row conflicts with rowq's own row locks.
-    [[nodiscard]] virtual std::optional<Statement> conflicting_references(const Table&) const {
+    [[nodiscard]] virtual std::optional<Statement> conflicting_references(const TableSpec&) const {
         return {};
     }
 
@@ -159,7 +159,7 @@ public:
 
     // Updates the table's planner statistics if they describe a nearly empty table that has since
     // filled up. Empty if the database's plans do not depend on that.
-    [[nodiscard]] virtual std::optional<Statement> analyze_if_stale(const Table&) const {
+    [[nodiscard]] virtual std::optional<Statement> analyze_if_stale(const TableSpec&) const {
         return {};
     }
 
@@ -180,32 +180,32 @@ public:
     }
 
     // The GRANT needed to look up the table in its schema. Empty if none is needed.
-    [[nodiscard]] virtual std::string schema_usage_grant(const Table&) const { return {}; }
+    [[nodiscard]] virtual std::string schema_usage_grant(const TableSpec&) const { return {}; }
 
     // Selects GRANT statements for the privileges that the subscription needs and the user lacks.
     // Empty if the dialect does not check privileges.
     [[nodiscard]] virtual std::optional<Statement> missing_privileges(
-        const Table&, const Catalog&, std::string_view /*dead_letter*/) const {
+        const TableSpec&, const Catalog&, std::string_view /*dead_letter*/) const {
         return {};
     }
 
     // Returns one message per unsuitable column, naming the column, its type and the required type.
     [[nodiscard]] virtual std::vector<std::string> type_problems(
-        const Table& table, const Catalog& catalog) const = 0;
+        const TableSpec& table, const Catalog& catalog) const = 0;
 
     // Selects one message, including the fix, for each server setting or table property that would
     // break rowq's guarantees. Empty if there is nothing to check.
     [[nodiscard]] virtual std::optional<Statement> unsafe_settings(
-        const Table&, std::string_view /*dead_letter*/) const {
+        const TableSpec&, std::string_view /*dead_letter*/) const {
         return {};
     }
 
     // Returns warnings about a schema that works but could be better, each with the DDL to fix it.
     [[nodiscard]] virtual std::vector<std::string> schema_warnings(
-        const Table& table, const Catalog& catalog) const;
+        const TableSpec& table, const Catalog& catalog) const;
 
     [[nodiscard]] virtual std::string index_ddl(
-        const Table& table, const IndexParts& index) const = 0;
+        const TableSpec& table, const IndexParts& index) const = 0;
 
     // Idempotent DDL for the standard table and its claim index, in execution order. Concurrent
     // runs can fail with unique_violation on PostgreSQL; the caller should then retry.
@@ -221,7 +221,7 @@ public:
 
     // Selects whether the queue column's collation ignores case, and whether it ignores trailing
     // spaces. Empty if that is not checked.
-    [[nodiscard]] virtual std::optional<Statement> queue_collation(const Table&) const {
+    [[nodiscard]] virtual std::optional<Statement> queue_collation(const TableSpec&) const {
         return {};
     }
 

@@ -58,7 +58,7 @@ Sql head_id(const TableSql& t, std::string_view group) {
     const bool by_priority =
         hints ? t.has(Role::priority) && t.sorts_by_due_time() && !t.nullable(Role::priority)
               : t.scans_by_priority();
-    if (t.table.strict_order() || !by_priority || t.nullable(Role::retry_after))
+    if (t.table.strict_order() || !by_priority || t.nullable(Role::due_at))
         return first_of_group(t, group, t.id, may_be_head(t));
     const std::string priority = t.column(Role::priority);
     const auto first_due_after = [&](const TableSql& source, const std::string& first) {
@@ -69,7 +69,7 @@ Sql head_id(const TableSql& t, std::string_view group) {
     Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
     if (!hints) {
         // With this expression in the scan's own select list, PostgreSQL may sort the group.
-        const std::string columns = t.id + ", " + priority + ", " + t.column(Role::retry_after);
+        const std::string columns = t.id + ", " + priority + ", " + t.column(Role::due_at);
         return "(SELECT " + head + " ELSE " + first_due_after(t, "rowq_first") + " END FROM " +
                first_of_group(t, group, columns, has_place) + " AS rowq_first)";
     }
@@ -137,7 +137,7 @@ FirstJobs first_jobs(const TableSql& t) {
     }
     Sql has_place = may_be_head(t);
     if (t.table.sorts_by_priority() && t.sorts_by_due_time() && !t.nullable(Role::priority) &&
-        !t.nullable(Role::retry_after)) {
+        !t.nullable(Role::due_at)) {
         const std::string priority = t.column(Role::priority);
         has_place = conjunction(
             {may_be_head(t, DueTime::any), priority + " >= (SELECT " + priority + " FROM " +

@@ -26,7 +26,7 @@ std::optional<Parameter> written(
                                                            : std::nullopt;
     case Role::queue: return Parameter::queue;
     case Role::priority: return given(shape.priority, Parameter::priority);
-    case Role::retry_after: return given(shape.due_at, Parameter::due_at);
+    case Role::due_at: return given(shape.due_at, Parameter::due_at);
     case Role::attempt: return given(false, Parameter::attempt);
     case Role::headers: return given(shape.headers, Parameter::headers);
     case Role::payload: return Parameter::payload;
@@ -51,7 +51,7 @@ std::optional<Parameter> written(
 
 // Refers to the partition key of the row `row`, which must be 0 if the rows share it.
 std::string inserted_bucket(
-    const Dialect& dialect, const Table& table, const std::vector<WrittenColumn>& values,
+    const Dialect& dialect, const TableSpec& table, const std::vector<WrittenColumn>& values,
     std::size_t row) {
     for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
         if (values[i].name == table.column(Role::partition_key))
@@ -62,7 +62,7 @@ std::string inserted_bucket(
 
 } // namespace
 
-std::vector<WrittenColumn> written_columns(const Table& table, const InsertShape& shape) {
+std::vector<WrittenColumn> written_columns(const TableSpec& table, const InsertShape& shape) {
     std::vector<WrittenColumn> columns;
     for (const auto& column : table.columns()) {
         if (std::ranges::count(shape.columns, column.name) > 0) continue;
@@ -74,7 +74,7 @@ std::vector<WrittenColumn> written_columns(const Table& table, const InsertShape
 }
 
 Statement insert_jobs(
-    const Dialect& dialect, const Table& table, const InsertShape& shape, std::size_t rows) {
+    const Dialect& dialect, const TableSpec& table, const InsertShape& shape, std::size_t rows) {
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));

@@ -36,13 +36,13 @@ struct WrittenColumn {
     TimeEncoding time;
 };
 [[nodiscard]] std::vector<WrittenColumn> written_columns(
-    const Table& table, const InsertShape& shape);
+    const TableSpec& table, const InsertShape& shape);
 
 // Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
 // row's parameters follow written_columns(). Later rows add only the parameters that are not
 // shared; a multi-row insert needs at least one of those. With a slot, it skips the rows whose slot
 // is taken and also returns the keys, or on MySQL fails.
 [[nodiscard]] Statement insert_jobs(
-    const Dialect& dialect, const Table& table, const InsertShape& shape, std::size_t rows = 1);
+    const Dialect& dialect, const TableSpec& table, const InsertShape& shape, std::size_t rows = 1);
 
 } // namespace rowq::detail::sql

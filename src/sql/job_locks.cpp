@@ -2,7 +2,7 @@
 
 namespace rowq::detail::sql {
 
-std::optional<TableLockQueries> table_lock_queries(db::Kind kind, const Table& table) {
+std::optional<TableLockQueries> table_lock_queries(db::Kind kind, const TableSpec& table) {
     if (kind == db::Kind::sqlite) return std::nullopt;
     const TableSql t{dialect_for(kind), table};
     return kind == db::Kind::postgres ? postgres_table_lock_queries(t)

@@ -57,7 +57,7 @@ Statement select_job_keys(
     text << job_state(view) << ", ";
     if (scan.due_column)
         text << value_if(
-            t.column(Role::retry_after) + " > " + t.time(Role::retry_after, Parameter::now), "1");
+            t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::now), "1");
     else
         text << "NULL";
     for (const auto& column : scan.key) text << ", " << column.name;
@@ -76,7 +76,7 @@ Statement select_jobs(
         queue_of_job(t),
         job_state(view),
         column_or_null(t, Role::attempt),
-        column_or_null(t, Role::retry_after),
+        column_or_null(t, Role::due_at),
         payload,
         all_columns ? column_or_null(t, Role::last_error) : last_error_of_job(t),
         column_or_null(t, Role::errors),
@@ -96,15 +96,15 @@ Statement select_jobs(
 Statement select_job_counts(
     const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit) {
     const TableSql& t = view.t;
-    const bool has_due = t.has(Role::retry_after), has_created = t.has(Role::created_at);
+    const bool has_due = t.has(Role::due_at), has_created = t.has(Role::created_at);
     Sql columns = queue_of_job(t) + " AS rowq_queue, " +
                   value_if(conjunction({member, passes_filter(t)}), job_state(view)) +
                   " AS rowq_state";
-    if (has_due) columns << ", " << t.column(Role::retry_after) << " AS rowq_due";
+    if (has_due) columns << ", " << t.column(Role::due_at) << " AS rowq_due";
     if (has_created)
         columns << ", "
                 << value_if(
-                       has_due ? t.column(Role::retry_after) + " IS NULL" : "",
+                       has_due ? t.column(Role::due_at) + " IS NULL" : "",
                        t.column(Role::created_at))
                 << " AS rowq_created";
     return t.statement(

@@ -23,19 +23,19 @@ namespace rowq::detail::sql {
     const TableSql& t, const JobScan& scan, const KeyRange& range);
 
 // Selects the first `limit` rows, whether they match or not: 1 if the row belongs to the scan and
-// meets `condition`, its state, 1 if its retry_after is in the future, and the scan's key columns.
+// meets `condition`, its state, 1 if its due_at is in the future, and the scan's key columns.
 [[nodiscard]] Statement select_job_keys(
     const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
     std::int64_t limit);
 
-// Selects id, queue, state, attempt, retry_after, the first `payload_bytes` of the payload, the last
+// Selects id, queue, state, attempt, due_at, the first `payload_bytes` of the payload, the last
 // error, errors and locked_by, with NULL for what the table lacks. `all_columns` appends those of
 // the catalog.
 [[nodiscard]] Statement select_jobs(
     const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns);
 
-// Groups the rows, or the first `limit`. Selects queue, state, count, the earliest retry_after, and
-// the earliest created_at of rows without retry_after. The state of rows that do not meet `member`
+// Groups the rows, or the first `limit`. Selects queue, state, count, the earliest due_at, and
+// the earliest created_at of rows without due_at. The state of rows that do not meet `member`
 // or the table's `where` is NULL.
 [[nodiscard]] Statement select_job_counts(
     const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit);

@@ -37,7 +37,7 @@ struct TableSection {
 
 // The sections are disjoint. They leave out only the rows with an unknown status.
 std::vector<TableSection> table_sections(const JobView& view) {
-    const Table& table = view.t.table;
+    const TableSpec& table = view.t.table;
     std::vector<TableSection> sections;
     const auto add = [&](std::vector<MarkerTest> tests, std::vector<JobState> states) {
         std::erase_if(tests, [&](const MarkerTest& test) { return !table.has(test.role); });
@@ -52,7 +52,7 @@ std::vector<TableSection> table_sections(const JobView& view) {
     std::vector<JobState> unfinished{JobState::running};
     if (view.has_dead_letters()) unfinished.push_back(JobState::dead);
     if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
-    if (!view.is_dead_letter_table && table.has(Role::retry_after))
+    if (!view.is_dead_letter_table && table.has(Role::due_at))
         unfinished.push_back(JobState::delayed);
     std::vector<Status> open{Status::pending};
     if (table.has(Status::running)) open.push_back(Status::running);
@@ -183,7 +183,7 @@ private:
                    scan_.key[position].name == t_.column(role);
         };
         if (key_is(Role::priority)) ++position;
-        if (key_is(Role::retry_after) && scan_.may_hold(JobState::running))
+        if (key_is(Role::due_at) && scan_.may_hold(JobState::running))
             scan_.due_column = position;
     }
 

@@ -26,7 +26,7 @@ struct JobScan {
     std::vector<std::string> order = {};   // `key` and the index's columns that have one value
     bool by_queue = false;                 // the key starts with the queue
     std::optional<std::string> queue = {}; // with `by_queue`: reads only this queue
-    // The position of retry_after in `key`, if at most the queue and the priority precede it.
+    // The position of due_at in `key`, if at most the queue and the priority precede it.
     std::optional<std::size_t> due_column = {};
 
     [[nodiscard]] bool may_hold(JobState state) const {

@@ -59,12 +59,12 @@ Sql mentions_text(const TableSql& t, const std::string& text) {
 
 } // namespace
 
-bool records_state(const Table& table, RowState state) {
+bool records_state(const TableSpec& table, RowState state) {
     if (state == RowState::done) return table.keeps_done_jobs();
     if (state == RowState::dead) return table.has_dead_state();
     if (state == RowState::running)
         return table.has(Role::locked_until) || table.has(Status::running);
-    return state == RowState::due || table.has(Role::retry_after);
+    return state == RowState::due || table.has(Role::due_at);
 }
 
 Sql in_state(const TableSql& t, RowState state) {
@@ -98,8 +98,8 @@ Sql in_state(const TableSql& t, RowState state) {
     return conjunction(
         {alive, either_of(unleased(pending), past(Role::locked_until)),
          state == RowState::delayed
-             ? future(Role::retry_after)
-             : either_of(unset(Role::retry_after), past(Role::retry_after))});
+             ? future(Role::due_at)
+             : either_of(unset(Role::due_at), past(Role::due_at))});
 }
 
 Sql has_job_state(const JobView& view, JobState state) {

@@ -15,7 +15,7 @@ namespace rowq::detail::sql {
 enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 
 // True if the table has a column by which the state can be recognized.
-[[nodiscard]] bool records_state(const Table& table, RowState state);
+[[nodiscard]] bool records_state(const TableSpec& table, RowState state);
 
 // The condition that a row is in the state; empty if all are. Ignores the table's `where`.
 [[nodiscard]] Sql in_state(const TableSql& t, RowState state);

@@ -42,11 +42,11 @@ Sql key_is_due(const TableSql& t, const Sql& of_key) {
     const std::string order = (sorts_by_key(t) ? key + ", " : "") + t.claim_order();
     Sql due =
         "COALESCE(" + select_first(t, "1", {in_queue(t), of_key, is_claimable(t)}, order) + ", 0)";
-    if (!t.sorts_by_due_time() || t.nullable(Role::retry_after) || t.nullable(Role::priority))
+    if (!t.sorts_by_due_time() || t.nullable(Role::due_at) || t.nullable(Role::priority))
         return due;
     const std::vector<Sql> pending{in_queue(t), of_key, is_pending(t)};
-    Sql all_delayed = select_first(t, t.column(Role::retry_after), pending, order) + " > " +
-                      t.time(Role::retry_after, Parameter::now);
+    Sql all_delayed = select_first(t, t.column(Role::due_at), pending, order) + " > " +
+                      t.time(Role::due_at, Parameter::now);
     if (t.has(Role::priority)) {
         const std::string priority = t.column(Role::priority);
         const std::string reverse = (sorts_by_key(t) ? key + " DESC, " : "") + priority + " DESC";
@@ -96,13 +96,13 @@ std::string rows_of_keys(const Dialect& dialect, std::span<const Id> keys) {
 }
 
 std::optional<KeyPlans> key_plans(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter) {
     if (!table.keyed() || table.fifo() || table.has_custom_claim()) return std::nullopt;
     const auto claim_plan = [&](KeyScope scope) {
         return dialect.plan(table.with_key_scope(scope), catalog, dead_letter).claim;
     };
-    const Table by_key = table.with_key_scope(KeyScope::each_key);
+    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const TableSql t = for_one_bucket({dialect, by_key, catalog});
     const bool by_rows = dialect.index_features().hints;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;

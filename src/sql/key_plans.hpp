@@ -11,7 +11,7 @@ namespace rowq::detail::sql {
 // Empty unless the table has a partition key, and rowq's own claim query. The arguments are those of
 // Dialect::plan().
 [[nodiscard]] std::optional<KeyPlans> key_plans(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter);
 
 // The list parameter of LeasePlan::SelectUpdateRead::lock_heads, for at least one key.

@@ -101,7 +101,7 @@ struct LeasePlan {
     std::variant<RenewReturning, LockThenRenew> renewal;
     // If claims write a running status: makes the running jobs with an expired lease pending.
     std::optional<Statement> requeue_expired = {};
-    std::optional<Guard> guard = {}; // set if Table::guards_leases()
+    std::optional<Guard> guard = {}; // set if TableSpec::guards_leases()
 };
 
 struct RowLockPlan {
@@ -197,7 +197,7 @@ struct InspectionPlan {
     // If the id column can hold undecodable values: selects the first few due rows that have one.
     // Each result row has the total count and a rowid.
     std::optional<Statement> invalid_ids = {};
-    // If Table::dead_head_blocks(): selects up to 100 dead jobs that block a FIFO group, each with
+    // If TableSpec::dead_head_blocks(): selects up to 100 dead jobs that block a FIFO group, each with
     // the group's name if the subscription reads all groups. `unfinished` ignores blocked groups.
     std::optional<Statement> dead_heads = {};
 };
@@ -224,8 +224,8 @@ struct QueuePlan {
     InspectionPlan inspection;
     CustomStatements custom = {};
     std::optional<Statement> due_ids = {};     // set if batches wait to fill; see select_due_ids()
-    std::optional<Statement> due_buckets = {}; // set if Table::bucketed(); see select_due_buckets()
-    std::optional<SequencePlan> sequences = {}; // set if Table::has_ordered_batches()
+    std::optional<Statement> due_buckets = {}; // set if TableSpec::bucketed(); see select_due_buckets()
+    std::optional<SequencePlan> sequences = {}; // set if TableSpec::has_ordered_batches()
     std::optional<ProbePlan> probe = {}; // set on a server, if claims can start after a cursor
 };
 

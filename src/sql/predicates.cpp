@@ -122,11 +122,11 @@ OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
 }
 
 Sql has_due_time(const TableSql& t, DueTime time) {
-    if (!t.has(Role::retry_after) || time == DueTime::any) return {};
-    const std::string column = t.column(Role::retry_after);
+    if (!t.has(Role::due_at) || time == DueTime::any) return {};
+    const std::string column = t.column(Role::due_at);
     if (time == DueTime::null) return column + " IS NULL";
-    Sql past = column + " <= " + t.time(Role::retry_after, Parameter::now);
-    if (time == DueTime::past || !t.nullable(Role::retry_after)) return past;
+    Sql past = column + " <= " + t.time(Role::due_at, Parameter::now);
+    if (time == DueTime::past || !t.nullable(Role::due_at)) return past;
     return "(" + column + " IS NULL OR " + past + ")";
 }
 
@@ -166,7 +166,7 @@ Sql has_no_active_lease(const TableSql& t) {
 }
 
 Sql is_not_skipped(const TableSql& t) {
-    return t.has(Role::retry_after) ? Sql() : id_not_in(t, Parameter::skipped_ids);
+    return t.has(Role::due_at) ? Sql() : id_not_in(t, Parameter::skipped_ids);
 }
 
 Sql is_still_due(const TableSql& t, DueTime time) {

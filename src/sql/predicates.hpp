@@ -7,7 +7,7 @@
 
 namespace rowq::detail::sql {
 
-// Which retry_after values a query accepts. NULL means due immediately.
+// Which due_at values a query accepts. NULL means due immediately.
 enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 
 // Condition: the row is in the FIFO group `group` or, by default, in the queue Parameter::queue.
@@ -40,14 +40,14 @@ struct OrderedScan {
 // leased jobs with a running status.
 [[nodiscard]] Sql is_pending(const TableSql& t);
 // The row has a place in its FIFO group. In strict order that includes delayed and skipped jobs and, if
-// Table::dead_head_blocks(), jobs with a failed_at. For a dead status see follows_no_dead_job().
+// TableSpec::dead_head_blocks(), jobs with a failed_at. For a dead status see follows_no_dead_job().
 [[nodiscard]] Sql may_be_head(const TableSql& t, DueTime time = DueTime::past_or_null);
 // Like is_pending(), but for the state that a job has while it is leased.
 [[nodiscard]] Sql may_be_leased(const TableSql& t);
 // The row is an unfinished job whose lease has expired.
 [[nodiscard]] Sql is_abandoned(const TableSql& t);
 [[nodiscard]] Sql has_no_active_lease(const TableSql& t);
-// Leaves out undecodable jobs that the subscription skips. With retry_after, such jobs are delayed
+// Leaves out undecodable jobs that the subscription skips. With due_at, such jobs are delayed
 // in the table instead.
 [[nodiscard]] Sql is_not_skipped(const TableSql& t);
 // The row is due, unfinished, not leased and not excluded by id, and meets `extra`.

@@ -9,7 +9,7 @@
 namespace rowq::detail::sql {
 
 std::vector<std::string> index_advice(
-    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     std::vector<std::string> texts;
     const auto claims = choose_claim_index(dialect, table, catalog);
     if (claims.index == nullptr)
@@ -46,8 +46,8 @@ std::vector<std::string> index_advice(
     return texts;
 }
 
-std::string key_index_advice(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const Table by_key = table.with_key_scope(KeyScope::each_key);
+std::string key_index_advice(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
     return "no index finds the pending jobs of one partition key, so claims slow down as the table "
@@ -91,7 +91,7 @@ IndexParts index_on(
     return {std::move(suffix), "(" + joined(columns, ", ") + ")", std::move(predicate)};
 }
 
-IndexParts in_flight_index(const Dialect& dialect, const Table& table) {
+IndexParts in_flight_index(const Dialect& dialect, const TableSpec& table) {
     const std::string lease = dialect.quote(table.column(Role::locked_until));
     std::string suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
     if (table.dead_head_blocks()) suffix += "_strict";
@@ -100,7 +100,7 @@ IndexParts in_flight_index(const Dialect& dialect, const Table& table) {
 
 } // namespace
 
-IndexParts claim_index(const Dialect& dialect, const Table& table) {
+IndexParts claim_index(const Dialect& dialect, const TableSpec& table) {
     const TableSql t{dialect, table};
     std::vector<std::string> terms;
     if (!table.has(Role::status)) {
@@ -115,22 +115,22 @@ IndexParts claim_index(const Dialect& dialect, const Table& table) {
     return index_on(t, std::move(suffix), t.claim_order(), joined(terms, " AND "));
 }
 
-std::string claim_index_ddl(const Dialect& dialect, const Table& table) {
+std::string claim_index_ddl(const Dialect& dialect, const TableSpec& table) {
     return dialect.index_ddl(table, claim_index(dialect, table));
 }
 
-std::string in_flight_index_ddl(const Dialect& dialect, const Table& table) {
+std::string in_flight_index_ddl(const Dialect& dialect, const TableSpec& table) {
     return dialect.index_ddl(table, in_flight_index(dialect, table));
 }
 
-std::string dead_index_ddl(const Dialect& dialect, const Table& table) {
+std::string dead_index_ddl(const Dialect& dialect, const TableSpec& table) {
     const TableSql t{dialect, table};
     const std::string queue = t.has(Role::queue) ? t.column(Role::queue) + ", " : "";
     return dialect.index_ddl(
         table, {"_dead", "(" + queue + t.id + ")", t.column(Role::failed_at) + " IS NOT NULL"});
 }
 
-std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& table) {
+std::vector<IndexParts> required_indexes(const Dialect& dialect, const TableSpec& table) {
     std::vector<IndexParts> indexes{claim_index(dialect, table)};
     if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())
         indexes.push_back(in_flight_index(dialect, table));
@@ -139,7 +139,7 @@ std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& ta
     return indexes;
 }
 
-std::vector<std::string> required_indexes_ddl(const Dialect& dialect, const Table& table) {
+std::vector<std::string> required_indexes_ddl(const Dialect& dialect, const TableSpec& table) {
     std::vector<std::string> statements;
     for (const auto& index : required_indexes(dialect, table))
         statements.push_back(dialect.index_ddl(table, index));

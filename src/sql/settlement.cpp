@@ -171,7 +171,7 @@ SettlementPlan settlement_plan(const TableSql& t) {
     };
     const Sql end_attempt =
         separated({counts ? t.set_next_attempt() : clear_lease(t), set_failure(t)}, ", ");
-    const Sql delay = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::due_at));
+    const Sql delay = t.equals(Role::due_at, t.time(Role::due_at, Parameter::due_at));
     const Statement remove = t.statement("DELETE FROM " + t.name + where_claimed_row(t));
 
     SettlementPlan plan;
@@ -184,7 +184,7 @@ SettlementPlan settlement_plan(const TableSql& t) {
     plan.release = update_steps(
         t, {clear_lease(t, t.lease_time(Parameter::released_lease)),
             refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
-    plan.release_later = t.has(Role::retry_after)
+    plan.release_later = t.has(Role::due_at)
                              ? update_steps(t, {delay, refund("1"), clear_lease(t)})
                              : plan.release;
     if (t.dead_letter.empty()) {

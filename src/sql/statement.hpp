@@ -82,10 +82,10 @@ enum class Output : std::uint8_t {
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
     priority,        // with order and id, the cursor for a later claim
-    order,           // the value of Table::order_role(), unless that is the id
+    order,           // the value of TableSpec::order_role(), unless that is the id
     version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
-    due_at,          // retry_after
+    due_at,
     created_at,      // stands in for a due_at that is missing or NULL; follows it
     json_column,     // consecutive: JsonColumns::headers, then JsonColumns::row
 };

@@ -181,8 +181,8 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     }
     if (with_token) columns.push_back({column(Role::locked_until), Output::token});
     if (!stamp().empty()) columns.push_back({stamp(), Output::stamp});
-    if (has(Role::retry_after)) columns.push_back({column(Role::retry_after), Output::due_at});
-    if (has(Role::created_at) && (!has(Role::retry_after) || nullable(Role::retry_after)))
+    if (has(Role::due_at)) columns.push_back({column(Role::due_at), Output::due_at});
+    if (has(Role::created_at) && (!has(Role::due_at) || nullable(Role::due_at)))
         columns.push_back({column(Role::created_at), Output::created_at});
     if (has(Role::headers)) columns.push_back({column(Role::headers), Output::headers});
     if (table.all_groups()) columns.push_back(group_column());

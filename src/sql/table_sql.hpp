@@ -14,7 +14,7 @@ struct TableSql {
     static const Catalog& no_catalog();
 
     const Dialect& dialect;
-    const Table& table;
+    const TableSpec& table;
     const Catalog& catalog = no_catalog();
     std::string_view dead_letter = {}; // see Dialect::plan()
     std::string valid_id = {}; // a condition that excludes rows with undecodable ids, or empty
@@ -76,10 +76,10 @@ struct TableSql {
         std::string name;
         Parameter cursor;
     };
-    // The sort columns of the claim order that the table has: priority, Table::order_role(), id.
+    // The sort columns of the claim order that the table has: priority, TableSpec::order_role(), id.
     [[nodiscard]] std::vector<SortColumn> sort_columns() const;
     [[nodiscard]] std::string claim_order() const;
-    [[nodiscard]] bool sorts_by_due_time() const { return table.order_role() == Role::retry_after; }
+    [[nodiscard]] bool sorts_by_due_time() const { return table.order_role() == Role::due_at; }
 
     // An expression for the number of the job's next run, counted from 1.
     [[nodiscard]] std::string attempt_number() const;
@@ -121,7 +121,7 @@ struct TableSql {
     [[nodiscard]] Statement statement(const Sql& text, std::vector<Output> returned = {}) const {
         Statement built = text.build(dialect, std::move(returned));
         built.token_encoding = table.time(Role::locked_until);
-        built.due_at_encoding = table.time(Role::retry_after);
+        built.due_at_encoding = table.time(Role::due_at);
         built.created_at_encoding = table.time(Role::created_at);
         built.binary_ids = table.has_binary_ids();
         built.json_columns = table.json_columns();

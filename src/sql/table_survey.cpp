@@ -9,7 +9,7 @@
 namespace rowq::detail::sql {
 
 Statement select_sample(
-    const Dialect& dialect, const Table& table, std::string_view column, int rows) {
+    const Dialect& dialect, const TableSpec& table, std::string_view column, int rows) {
     const TableSql t{dialect, table};
     const auto from_end = [&](const char* direction) {
         return "SELECT rowq_value FROM (SELECT " + t.as_text(dialect.quote(column)) +
@@ -19,7 +19,7 @@ Statement select_sample(
     return t.statement(from_end(" ASC") + " UNION " + from_end(" DESC") + " LIMIT 50");
 }
 
-Statement select_check_constraints(db::Kind kind, const Table& table) {
+Statement select_check_constraints(db::Kind kind, const TableSpec& table) {
     const std::string relation = literal(table.relation());
     if (kind == db::Kind::postgres)
         return {

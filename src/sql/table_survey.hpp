@@ -8,10 +8,10 @@ namespace rowq::detail::sql {
 // Selects up to 50 distinct values of `column`, without NULL. Reads only the first and the last
 // `rows` rows by id, so it is fast on any table.
 [[nodiscard]] Statement select_sample(
-    const Dialect& dialect, const Table& table, std::string_view column, int rows);
+    const Dialect& dialect, const TableSpec& table, std::string_view column, int rows);
 
 // Selects SQL texts that include the table's CHECK constraints.
-[[nodiscard]] Statement select_check_constraints(db::Kind kind, const Table& table);
+[[nodiscard]] Statement select_check_constraints(db::Kind kind, const TableSpec& table);
 
 // Returns the strings of a constraint CHECK (column IN ('a', 'b')) in `definitions`, in any
 // database's spelling. Ignores constraints that contain further conditions.

@@ -9,7 +9,7 @@ namespace rowq::detail::sql {
 
 // Avoids pg_partition_tree(), which waits for locks and ignores inheritance.
 std::optional<Statement> select_foreign_tables(
-    db::Kind kind, const Table& table, std::string_view dead_letter_table) {
+    db::Kind kind, const TableSpec& table, std::string_view dead_letter_table) {
     if (kind != db::Kind::postgres) return std::nullopt;
     const auto root = [&](std::string_view name) {
         return "(CAST(to_regclass(" + literal(dialect_for(kind).quote_table(name)) + ") AS oid))";
@@ -23,10 +23,10 @@ std::optional<Statement> select_foreign_tables(
         " WHERE (SELECT relkind = 'f' FROM pg_class WHERE oid = relid) LIMIT 5");
 }
 
-Statement select_is_job_table(db::Kind kind, const Table& table, const Table& other) {
+Statement select_is_job_table(db::Kind kind, const TableSpec& table, const TableSpec& other) {
     const auto& dialect = dialect_for(kind);
     if (kind == db::Kind::postgres) {
-        const auto oid = [&](const Table& one) {
+        const auto oid = [&](const TableSpec& one) {
             return "CAST(to_regclass(" + literal(dialect.quote_table(one.name())) + ") AS oid)";
         };
         return Statement(
@@ -35,7 +35,7 @@ Statement select_is_job_table(db::Kind kind, const Table& table, const Table& ot
             " SELECT count(*) > 0 FROM rowq_tree WHERE relid = " +
             oid(other));
     }
-    const auto full_name = [&](const Table& one) -> Sql {
+    const auto full_name = [&](const TableSpec& one) -> Sql {
         const Sql relation = Sql::value(std::string(one.relation()));
         const Sql schema = Sql::value(std::string(one.schema()));
         if (kind == db::Kind::sqlite)

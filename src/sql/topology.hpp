@@ -12,11 +12,11 @@ namespace rowq::detail::sql {
 // is named) and their partitions. Empty if the database has no foreign tables; MySQL's counterparts
 // are storage engines, which Dialect::unsafe_settings() reports.
 [[nodiscard]] std::optional<Statement> select_foreign_tables(
-    db::Kind kind, const Table& table, std::string_view dead_letter_table);
+    db::Kind kind, const TableSpec& table, std::string_view dead_letter_table);
 
 // Selects whether the table `other` is the job table under any spelling, or on PostgreSQL a
 // partition or child of it.
-[[nodiscard]] Statement select_is_job_table(db::Kind kind, const Table& table, const Table& other);
+[[nodiscard]] Statement select_is_job_table(db::Kind kind, const TableSpec& table, const TableSpec& other);
 
 // Selects whether the queue column treats two names as equal. Reads no row.
 [[nodiscard]] Statement select_is_same_queue(

@@ -14,7 +14,7 @@ namespace {
 std::string slot_of(const TableSql& t) { return t.column(Role::unique_slot); }
 
 // The real queue column, even if partition keys act as FIFO groups. Null if there is none.
-const std::string* key_queue_column(const Table& table) {
+const std::string* key_queue_column(const TableSpec& table) {
     if (table.ordered_by_key()) return table.queue_column();
     return table.has(Role::queue) ? &table.column(Role::queue) : nullptr;
 }
@@ -109,7 +109,7 @@ std::vector<std::string> unique_key_columns(const Dialect& dialect) {
         "unique_slot bigint"};
 }
 
-std::vector<std::string> unique_index_columns(const Table& table) {
+std::vector<std::string> unique_index_columns(const TableSpec& table) {
     std::vector<std::string> names;
     for (const Role role : {Role::unique_slot, Role::unique_key})
         names.emplace_back(table.has(role) ? table.column(role) : to_string(role));

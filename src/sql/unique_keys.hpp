@@ -19,7 +19,7 @@ inline constexpr std::size_t max_unique_key_bytes = 255;
 
 // The definitions of the standard table's two columns, and the names of those in the index.
 [[nodiscard]] std::vector<std::string> unique_key_columns(const Dialect& dialect);
-[[nodiscard]] std::vector<std::string> unique_index_columns(const Table& table);
+[[nodiscard]] std::vector<std::string> unique_index_columns(const TableSpec& table);
 [[nodiscard]] IndexParts unique_index(const TableSql& t);
 [[nodiscard]] const CatalogIndex* find_unique_index(const TableSql& t); // null if it is missing
 // The DDL that adds the columns and the index, as far as the catalog lacks them.

@@ -50,7 +50,7 @@ std::string TimeEncoding::encode_as_text(Timestamp time) const {
 
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array names{
-        "id",           "queue",         "priority",      "retry_after", "attempt", "locked_until",
+        "id",           "queue",         "priority",      "due_at", "attempt", "locked_until",
         "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
         "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
         "unique_slot",  "order_by",      "header_column", "data"};
@@ -73,7 +73,7 @@ Value status_value(const std::optional<StatusCode>& code) {
 
 } // namespace
 
-Table::Table(const Description& description)
+TableSpec::TableSpec(const Description& description)
     : name_(description.table.view()),
       id_format_(description.id_format),
       row_json_(description.row_json),
@@ -100,8 +100,8 @@ Table::Table(const Description& description)
     set_lease(declared_lease_.value_or(std::chrono::seconds(30)));
 
     const std::string_view order = description.order_by.view();
-    if (has(Role::retry_after) && (order.empty() || order == column(Role::retry_after))) {
-        order_role_ = Role::retry_after;
+    if (has(Role::due_at) && (order.empty() || order == column(Role::due_at))) {
+        order_role_ = Role::due_at;
     } else if (!order.empty() && order != column(Role::id)) {
         order_role_ = Role::order_by;
         columns_.push_back({std::string(order), Role::order_by, true});
@@ -110,7 +110,7 @@ Table::Table(const Description& description)
     set_lock_key(description.lock_key.view());
 }
 
-void Table::set_lock_key(std::string_view key) {
+void TableSpec::set_lock_key(std::string_view key) {
     lock_key_.clear();
     while (!key.empty()) {
         const bool is_column = key.front() == '{';
@@ -121,74 +121,74 @@ void Table::set_lock_key(std::string_view key) {
     }
 }
 
-Table Table::named(std::string name) const {
-    Table table = *this;
+TableSpec TableSpec::named(std::string name) const {
+    TableSpec table = *this;
     table.name_ = std::move(name);
     return table;
 }
 
-Table Table::with_key_scope(KeyScope scope) const {
-    Table table = *this;
+TableSpec TableSpec::with_key_scope(KeyScope scope) const {
+    TableSpec table = *this;
     table.key_scope_ = scope;
     return table;
 }
 
-std::string_view Table::schema() const noexcept {
+std::string_view TableSpec::schema() const noexcept {
     const auto dot = name_.find('.');
     return dot == std::string::npos ? std::string_view() : std::string_view(name_).substr(0, dot);
 }
 
-std::string_view Table::relation() const noexcept {
+std::string_view TableSpec::relation() const noexcept {
     return std::string_view(name_).substr(schema().empty() ? 0 : schema().size() + 1);
 }
 
-ClaimStrategy Table::strategy() const noexcept {
+ClaimStrategy TableSpec::strategy() const noexcept {
     if (has(Role::locked_until)) return ClaimStrategy::lease;
     return lock_key_.empty() ? ClaimStrategy::row_lock : ClaimStrategy::advisory;
 }
 
-const TableColumn* Table::find(Role role) const noexcept {
+const TableColumn* TableSpec::find(Role role) const noexcept {
     const auto found = std::ranges::find(columns_, role, &TableColumn::role);
     return found == columns_.end() ? nullptr : &*found;
 }
 
-const TableColumn* Table::find_named(std::string_view name) const noexcept {
+const TableColumn* TableSpec::find_named(std::string_view name) const noexcept {
     const auto found = std::ranges::find(columns_, name, &TableColumn::name);
     return found == columns_.end() ? nullptr : &*found;
 }
 
-bool Table::is_header_column(std::string_view name) const noexcept {
+bool TableSpec::is_header_column(std::string_view name) const noexcept {
     return std::ranges::any_of(columns_, [&](const auto& column) {
         return column.role == Role::header_column && column.name == name;
     });
 }
 
-const std::string& Table::column(Role role) const {
+const std::string& TableSpec::column(Role role) const {
     if (const auto* found = find(role)) return found->name;
     throw Error(ErrorCode::invalid_config, "no column has the role " + std::string(to_string(role)))
         .at(name_, "");
 }
 
-void Table::set_lease(std::chrono::milliseconds length) noexcept {
+void TableSpec::set_lease(std::chrono::milliseconds length) noexcept {
     lease_ = length;
     for (auto& column : columns_) {
         if (column.is_lease_start) column.time.offset = length;
     }
 }
 
-TimeEncoding Table::time(Role role) const noexcept {
+TimeEncoding TableSpec::time(Role role) const noexcept {
     const auto* found = find(role);
     return found == nullptr ? TimeEncoding{} : found->time;
 }
 
-void Table::limit_precision(Role role, std::chrono::microseconds step) noexcept {
+void TableSpec::limit_precision(Role role, std::chrono::microseconds step) noexcept {
     for (auto& column : columns_) {
         if (column.role == role && !column.time.is_epoch)
             column.time.step = std::max(column.time.step, step);
     }
 }
 
-std::vector<Role> Table::finish_markers() const {
+std::vector<Role> TableSpec::finish_markers() const {
     if (has(Role::status)) return {Role::status};
     std::vector<Role> markers;
     if (has(Role::processed_at)) markers.push_back(Role::processed_at);
@@ -196,7 +196,7 @@ std::vector<Role> Table::finish_markers() const {
     return markers;
 }
 
-void Table::use_custom_fetch() {
+void TableSpec::use_custom_fetch() {
     const bool payload = has(Role::payload);
     for (const auto& column : columns_) {
         if (payload ? column.role == Role::payload : in_row(column.role))
@@ -208,7 +208,7 @@ void Table::use_custom_fetch() {
     row_columns_.clear();
 }
 
-void Table::order_by_key(FifoOrder order) {
+void TableSpec::order_by_key(FifoOrder order) {
     std::erase_if(columns_, [](const auto& column) { return column.role == Role::queue; });
     for (auto& column : columns_) {
         if (column.role == Role::partition_key) column.role = Role::queue;
@@ -217,7 +217,7 @@ void Table::order_by_key(FifoOrder order) {
     fifo_order_ = order;
 }
 
-std::vector<std::string> Table::indexed_queue_columns() const {
+std::vector<std::string> TableSpec::indexed_queue_columns() const {
     std::vector<std::string> names;
     if (const auto* queue = queue_column()) names.push_back(*queue);
     if (has(Role::queue) && null_queue_.empty()) names.push_back(column(Role::queue));

@@ -65,7 +65,7 @@ struct JsonColumns {
     std::vector<JsonColumn> row; // empty without row_json
 };
 
-[[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "retry_after"
+[[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "due_at"
 
 // True if, in row mode, a column with this role is bound to a member of the user's struct.
 [[nodiscard]] constexpr bool in_row(Role role) noexcept {
@@ -73,7 +73,7 @@ struct JsonColumns {
 }
 
 [[nodiscard]] constexpr bool is_time(Role role) noexcept {
-    return role == Role::retry_after || role == Role::locked_until || role == Role::processed_at ||
+    return role == Role::due_at || role == Role::locked_until || role == Role::processed_at ||
            role == Role::failed_at || role == Role::created_at;
 }
 
@@ -109,13 +109,13 @@ struct KeyPart {
     bool is_column = false;
 };
 
-class Table {
+class TableSpec {
 public:
-    explicit Table(const Description& description);
+    explicit TableSpec(const Description& description);
 
     // The name as the user wrote it, such as "schema.table".
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
-    [[nodiscard]] Table named(std::string name) const;        // a copy with a different name
+    [[nodiscard]] TableSpec named(std::string name) const;        // a copy with a different name
     [[nodiscard]] std::string_view schema() const noexcept;   // empty if the name is unqualified
     [[nodiscard]] std::string_view relation() const noexcept; // without the schema
     [[nodiscard]] ClaimStrategy strategy() const noexcept;
@@ -187,15 +187,15 @@ public:
     // Omits failed_at if dead_head_blocks(), because claims then have to find the dead jobs.
     [[nodiscard]] std::vector<Role> finish_markers() const;
 
-    // The role that orders jobs of equal priority: order_by, retry_after or id.
+    // The role that orders jobs of equal priority: order_by, due_at or id.
     [[nodiscard]] Role order_role() const noexcept {
-        return strict_order() && order_role_ == Role::retry_after ? Role::id : order_role_;
+        return strict_order() && order_role_ == Role::due_at ? Role::id : order_role_;
     }
     [[nodiscard]] bool sorts_by_priority() const noexcept {
         return has(Role::priority) && !strict_order();
     }
     [[nodiscard]] bool declares_order_by_due_time() const noexcept {
-        return declares_order_ && order_role_ == Role::retry_after;
+        return declares_order_ && order_role_ == Role::due_at;
     }
     [[nodiscard]] bool declares_order() const noexcept { return declares_order_; }
 
@@ -227,7 +227,7 @@ public:
     void make_fair() noexcept { fair_ = unordered_keys_ = true; }
 
     // A copy whose claim index is the one that has the partition key after the queue.
-    [[nodiscard]] Table with_key_scope(KeyScope scope) const;
+    [[nodiscard]] TableSpec with_key_scope(KeyScope scope) const;
     [[nodiscard]] KeyScope key_scope() const noexcept { return key_scope_; }
     [[nodiscard]] bool reads_by_key() const noexcept { return key_scope_ != KeyScope::none; }
     // Whether statements step through the values of the last of indexed_queue_columns().

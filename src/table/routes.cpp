@@ -12,7 +12,7 @@ namespace {
 
 // Uses the name as the queue, if the table has queues.
 Route default_route(const AnyTable& table, std::string_view name) {
-    const detail::Table described(detail::Access::description(table));
+    const detail::TableSpec described(detail::Access::description(table));
     return {table, described.has(detail::Role::queue) ? name : ""};
 }
 

@@ -87,7 +87,7 @@ queue = "queue"
 null_queue = "default"
 status = { column = "status", pending = "new", running = "busy", done = "ok", dead = "bad" }
 locked_at = { column = "started", format = "epoch_seconds" }
-retry_after = { column = "due", format = "epoch_milliseconds" }
+due_at = { column = "due", format = "epoch_milliseconds" }
 created_at = { column = "made", format = "epoch_seconds" }
 attempt = { column = "tries", from = 0 }
 where = "mine = 1"

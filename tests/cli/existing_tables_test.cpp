@@ -207,7 +207,7 @@ TEST_P(ExistingTables, adopt_reads_check_constraints_and_marks_its_guesses) {
     const auto cpp = run("rowq adopt tasks --cpp").out;
     for (const char* part :
          {R"(.status("state", {.pending = "NEW", .done = "SENT"});)",
-          R"(.retry_after(rowq::epoch_milliseconds("run_at_ms")))", "indexes are sufficient"})
+          R"(.due_at(rowq::epoch_milliseconds("run_at_ms")))", "indexes are sufficient"})
         EXPECT_NE(cpp.find(part), std::string::npos) << part << '\n' << cpp;
     EXPECT_NE(run("rowq adopt nope").err.find("there is no table nope"), std::string::npos);
     EXPECT_NE(run("rowq --table tasks stats").err.find("pass --config with"), std::string::npos);

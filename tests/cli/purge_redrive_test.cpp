@@ -101,7 +101,7 @@ protected:
             ", note varchar(9), payload varchar(99), twice integer GENERATED ALWAYS AS (tries * 2) STORED" +
             more + ")");
         std::ofstream(folder / "flat.toml")
-            << "[[table]]\nname = \"flat\"\nid = \"nr\"\nretry_after = \"due\"\nattempt = \"tries\"\n"
+            << "[[table]]\nname = \"flat\"\nid = \"nr\"\ndue_at = \"due\"\nattempt = \"tries\"\n"
                "locked_until = \"lease\"\nprocessed_at = \"done\"\npayload = \"payload\"\n";
     }
     // Adds `rows` jobs that finished `hours` ago, and one unfinished job.

@@ -37,7 +37,7 @@ ROWQ_CASES(TableColumns, cases_of(ClaimStrategy::row_lock));
 
 TEST_P(TableColumns, push_fills_columns_without_defaults) {
     const std::string roles =
-        "id = 'id'\npayload = 'body'\nheaders = 'headers'\nretry_after = 'run_at'\n"
+        "id = 'id'\npayload = 'body'\nheaders = 'headers'\ndue_at = 'run_at'\n"
         "priority = 'level'\nattempt = { column = 'attempts', from = 0 }\ncreated_at = ";
     create(
         "id char(36) NOT NULL PRIMARY KEY, body text, headers text NOT NULL, attempts smallint"

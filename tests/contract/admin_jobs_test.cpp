@@ -31,7 +31,7 @@ protected:
         const auto table = rowq::table("work")
                                .id("id")
                                .priority("priority")
-                               .retry_after("due")
+                               .due_at("due")
                                .attempt("attempt")
                                .errors("errors")
                                .payload("payload");

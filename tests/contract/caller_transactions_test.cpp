@@ -167,7 +167,7 @@ TEST_P(CallerTransactions, have_right_times_in_every_time_zone) {
            "bigint AUTO_INCREMENT PRIMARY KEY, due timestamp(6) NOT NULL DEFAULT now(6), "
            "made datetime(6) NOT NULL DEFAULT now(6))"));
     const auto stamped =
-        rowq::table("stamped").id("id", generated).retry_after("due", generated).payload("payload");
+        rowq::table("stamped").id("id", generated).due_at("due", generated).payload("payload");
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, stamped);
     own().run(of("SET TimeZone = 'Asia/Kolkata'", "SELECT 1", "SET time_zone = '+05:30'"));

@@ -95,7 +95,7 @@ TEST_P(ColumnRoles, order_by_decides_among_the_due_jobs_of_a_queue_that_includes
                 .queue("queue")
                 .null_queue("q")
                 .order_by("seq")
-                .retry_after(epoch_milliseconds("run_at"))
+                .due_at(epoch_milliseconds("run_at"))
                 .failed_at(epoch_seconds("failed_at")),
             "q"),
         expected);
@@ -184,7 +184,7 @@ TEST_P(LeaseRoles, whole_second_lease_is_renewed_and_fences_a_stale_worker) {
 TEST_P(LeaseRoles, delays_in_whole_seconds_are_never_short) {
     create_tasks("available_at int, created_at bigint");
     const auto described = tasks()
-                               .retry_after(epoch_seconds("available_at"))
+                               .due_at(epoch_seconds("available_at"))
                                .created_at(epoch_milliseconds("created_at"));
     Broker worker = broker();
     Publisher<std::string> publisher(worker, described);
@@ -206,7 +206,7 @@ TEST_P(LeaseRoles, wrong_descriptions_name_the_column_and_the_fix) {
     expect_refused(tasks().status("state", statuses), {"\"state\"", "use an integer"});
     expect_refused(tasks().status("label", statuses), {"\"label\"", "shorter"});
     expect_refused(tasks().attempt("attempts"), {"\"attempts\"", "from = 0"});
-    expect_refused(tasks().retry_after("run_at"), {"\"run_at\"", "epoch_seconds"});
+    expect_refused(tasks().due_at("run_at"), {"\"run_at\"", "epoch_seconds"});
     expect_refused(
         plain_tasks().locked_at(epoch_seconds("started_at")),
         {"\"started_at\"", "remove the epoch"});
@@ -222,7 +222,7 @@ TEST_P(LeaseRoles, descriptions_are_compared_with_constraints_and_rows) {
     expect_refused(
         tasks().status("state", {.pending = "pending", .done = "done"}), {"\"state\"", "\"sent\""});
     expect_refused(
-        tasks().retry_after(epoch_milliseconds("run_at")), {"\"run_at\"", "epoch_seconds"});
+        tasks().due_at(epoch_milliseconds("run_at")), {"\"run_at\"", "epoch_seconds"});
     EXPECT_EQ(drain(tasks().status("state", {.pending = "pending", .done = "sent"})), Texts{"a"});
 }
 

@@ -17,7 +17,7 @@ TEST(ConnectionUrls, invalid_urls_are_rejected_without_leaking_the_password) {
          {"", "nonsense", "postgresql", "://", "postgresql//u:hunter2@h/d"}) {
         const auto error = error_at(url);
         ASSERT_TRUE(error) << url;
-        EXPECT_TRUE(error->code() == ErrorCode::connect || error->code() == ErrorCode::dialect)
+        EXPECT_TRUE(error->code() == ErrorCode::connect || error->code() == ErrorCode::missing_driver)
             << error->what();
         EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
     }
@@ -27,7 +27,7 @@ TEST(ConnectionUrls, invalid_urls_are_rejected_without_leaking_the_password) {
 TEST(ConnectionUrls, missing_driver_is_reported) {
     const auto error = error_at("mysql://u:hunter2@host/app");
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::dialect);
+    EXPECT_EQ(error->code(), ErrorCode::missing_driver);
     EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
 }
 #endif

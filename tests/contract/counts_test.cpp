@@ -82,7 +82,7 @@ TEST_P(RoundTrips, one_per_job) {
     const auto name = session().one("SELECT current_database()");
     Broker broker(
         "postgresql://rowq@" + between.host_and_port() + "/" + name,
-        options().remote_control(false));
+        options().use_control_tables(false));
     struct {
         int trips = 0;
         int statements = 0;
@@ -114,7 +114,7 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     const auto clock = std::make_shared<CountingClock>();
     Broker broker(
         "postgresql://rowq@" + between.host_and_port() + "/" + name,
-        options().clock(clock).remote_control(false));
+        options().clock(clock).use_control_tables(false));
     for (int i = 0; i < 100; ++i)
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {});
     const auto before = threads();

@@ -227,7 +227,7 @@ TEST_P(Doctor, finds_nothing_in_adopted_tables_that_have_the_recommended_index) 
                      .id("code")
                      .payload("payload")
                      .status("state", {.pending = "new", .done = "ok", .dead = "failed"})
-                     .retry_after(epoch_seconds("run_at"))
+                     .due_at(epoch_seconds("run_at"))
                      .where("kind = 'mail'");
     if (lease()) tasks = tasks.locked_until(epoch_seconds("until"));
     if (advisory()) tasks = tasks.lock_key("{code}");

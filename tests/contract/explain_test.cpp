@@ -256,7 +256,7 @@ TEST_P(ExplainRows, works_with_binary_uuids_and_epoch_times) {
             ", '')");
     table = rowq::table("adopted")
                 .id("id", binary_uuid)
-                .retry_after({"due", TimeFormat::epoch_seconds})
+                .due_at({"due", TimeFormat::epoch_seconds})
                 .payload("body")
                 .lock_key("job-{id}");
     const auto second = explain(uuid + "2");

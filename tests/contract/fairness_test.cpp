@@ -52,7 +52,7 @@ protected:
                 if (handler) handler(delivery);
             };
         const bool has_queue =
-            detail::Table(detail::Access::description(table)).has(detail::Role::queue);
+            detail::TableSpec(detail::Access::description(table)).has(detail::Role::queue);
         return broker.subscribe(table, has_queue ? "q" : "", run).poll_interval(often);
     }
     void note(const std::string& text) {

@@ -87,7 +87,7 @@ protected:
     }
 
     [[nodiscard]] detail::claim::Opened open(const Roles& roles, const std::string& queue = "q") {
-        detail::Table table(detail::Access::description(
+        detail::TableSpec table(detail::Access::description(
             has_status ? jobs(roles).status("status", {"pending", "running", "sent"})
                        : jobs(roles)));
         if (queue.empty()) table.read_all_groups();

@@ -168,7 +168,7 @@ TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
 
 TEST_P(Operating, bulk_actions_skip_a_running_job_that_no_heartbeat_reports) {
     add({.id = 1});
-    Broker worker(database().url(), options().remote_control(false));
+    Broker worker(database().url(), options().use_control_tables(false));
     worker.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
         wait_for_stop_token(delivery);
     });
@@ -714,7 +714,7 @@ TEST_P(SettlementEffects, a_source_learns_how_each_job_ends) {
     };
     detail::BrokerCore worker(database().url(), detail::Access::config(options()));
     worker.add(
-        {.table = detail::Table(detail::Access::description(mortal_jobs())),
+        {.table = detail::TableSpec(detail::Access::description(mortal_jobs())),
          .queue = "q",
          .handler = handler,
          .options = std::make_shared<detail::SubscriptionOptions>(),

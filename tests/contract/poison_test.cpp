@@ -60,7 +60,7 @@ TEST_P(OrphanedClaims, leave_a_job_its_last_attempt) {
     options.dead_letter = "failed";
     const auto opened = detail::claim::open_queue(
         *server, clock, detail::sql::dialect_for(server->kind()),
-        {.table = detail::Table(detail::Access::description(jobs())),
+        {.table = detail::TableSpec(detail::Access::description(jobs())),
          .queue = "q",
          .options = options,
          .lease = std::chrono::minutes(1)});

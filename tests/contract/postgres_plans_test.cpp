@@ -29,7 +29,7 @@ protected:
 
     template <class Plan>
     [[nodiscard]] Plan statements(ClaimStrategy strategy, const Roles& roles = {}) {
-        const detail::Table table(detail::Access::description(describe(strategy, roles)));
+        const detail::TableSpec table(detail::Access::description(describe(strategy, roles)));
         return std::get<Plan>(detail::sql::dialect_for(Server::postgres)
                                   .plan(table, read_catalog(session(), Server::postgres, table), "")
                                   .claim);

@@ -79,7 +79,7 @@ TEST_F(PostgresStatements, cache_keeps_the_most_recently_used) {
 }
 
 TEST_F(PostgresStatements, statements_built_per_call_are_prepared_once) {
-    const detail::Table table(detail::sql::init_description({}));
+    const detail::TableSpec table(detail::sql::init_description({}));
     detail::admin::init(*database, {});
     const auto kept = [&] { return run("SELECT count(*) FROM pg_prepared_statements").at(0, 0); };
     const auto read_once = [&] {

@@ -46,7 +46,7 @@ protected:
         detail::cron::ScheduleStore store(*connection, table.name(), {});
         store.require();
         const detail::cron::ScheduledJobs inserter(
-            *connection, detail::Table(detail::Access::description(table)), {});
+            *connection, detail::TableSpec(detail::Access::description(table)), {});
         const auto jobs_of = [&](const Schedule&) -> const auto& { return inserter; };
         return detail::cron::run_if_due(store, jobs_of, "s", clock).by_this_call;
     }
@@ -173,7 +173,7 @@ TEST_P(Schedules, enqueue_a_job_that_is_due_although_the_hosts_clock_is_ahead) {
         " PRIMARY KEY, run_at bigint NOT NULL, body text)");
     const auto tasks = table("tasks")
                            .id("id", uuid)
-                           .retry_after(epoch_seconds("run_at"), generated)
+                           .due_at(epoch_seconds("run_at"), generated)
                            .payload("body");
     const Admin adopted(*client, tasks);
     adopted.add_schedule({.name = "s", .every = long_interval});
@@ -319,7 +319,7 @@ TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
     const auto tasks = table("tasks")
                            .id("id", uuid)
                            .status("state", {.pending = "new", .done = "done"})
-                           .retry_after(epoch_seconds("run_at"), generated)
+                           .due_at(epoch_seconds("run_at"), generated)
                            .created_at(epoch_seconds("made"), generated)
                            .attempt("tries", generated)
                            .payload("body");

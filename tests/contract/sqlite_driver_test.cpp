@@ -194,7 +194,7 @@ TEST_P(SqliteDriver, runs_more_statements_than_the_cache_holds) {
 }
 
 TEST_P(SqliteDriver, statements_built_per_call_are_prepared_once) {
-    const detail::Table table(detail::sql::init_description({}));
+    const detail::TableSpec table(detail::sql::init_description({}));
     detail::admin::init(*database, {});
     const auto read_once = [&] {
         EXPECT_FALSE(detail::admin::read_columns(*database, table).columns.empty());

@@ -36,7 +36,7 @@ protected:
         return execute(session(), server(), statement, arguments);
     }
     [[nodiscard]] sql::QueuePlan statements(
-        const detail::Table& table, std::string_view dead_letter = "") {
+        const detail::TableSpec& table, std::string_view dead_letter = "") {
         return dialect().plan(table, read_catalog(session(), server(), table), dead_letter);
     }
     // Omits schema-qualified tables on MySQL and MariaDB, where a schema is a database that all
@@ -115,16 +115,16 @@ TEST_P(StatementsTest, aliases_do_not_collide_with_user_names) {
             dialect().quote("key") + " text, value varchar(99), i text, t text, taken text)";
         session().run("CREATE TABLE " + table + columns);
         session().run("CREATE TABLE dead_letters" + columns);
-        const auto base = rowq::table(name).id("lock").retry_after("o0").attempt("n").payload("c0");
-        for (const detail::Table& described :
-             {detail::Table(detail::Access::description(base)),
-              detail::Table(detail::Access::description(base.lock_key("{key}{value}")))}) {
+        const auto base = rowq::table(name).id("lock").due_at("o0").attempt("n").payload("c0");
+        for (const detail::TableSpec& described :
+             {detail::TableSpec(detail::Access::description(base)),
+              detail::TableSpec(detail::Access::description(base.lock_key("{key}{value}")))}) {
             for (const auto& [event, statement] :
                  named_statements(statements(described, "dead_letters"))) {
                 EXPECT_NO_THROW(prepare(session(), server(), statement)) << event;
             }
         }
-        const detail::Table leased(detail::Access::description(
+        const detail::TableSpec leased(detail::Access::description(
             rowq::table(name).id("lock").queue("value").attempt("n").locked_until("o0").payload(
                 "c0")));
         for (const auto& [event, statement] : named_statements(statements(leased, "failed"))) {
@@ -167,7 +167,7 @@ TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
                       "(1, 'a', 7, '2020-01-01 00:00:00.000000', 'x')");
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(2, 'a', NULL, '2020-01-02 00:00:00.000000', 'x')");
-        const auto s = statements(detail::Table(detail::Access::description(describe(strategy))));
+        const auto s = statements(detail::TableSpec(detail::Access::description(describe(strategy))));
         std::vector<std::string> recorded;
         for (const char* id : {"1", "2"}) {
             const Arguments arguments{
@@ -216,7 +216,7 @@ TEST_P(StatementsOnMysql, candidate_query_locks_only_returned_rows) {
     insert_range(session(), 1, 1'000);
     session().run("UPDATE jobs SET locked_until = '2100-01-01' WHERE id <= 100");
     const auto s =
-        statements(detail::Table(detail::Access::description(describe(ClaimStrategy::lease))));
+        statements(detail::TableSpec(detail::Access::description(describe(ClaimStrategy::lease))));
     session().run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN");
     const auto found =
         run(std::get<sql::LeasePlan>(s.claim).candidates.value().from_head,
@@ -238,7 +238,7 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
     session().run("INSERT INTO jobs(id, account, retry_after, payload) VALUES "
                   "(1, 'b', '2020-01-01 00:00:00.000000', 'x')");
     const auto s =
-        statements(detail::Table(detail::Access::description(describe(ClaimStrategy::advisory))));
+        statements(detail::TableSpec(detail::Access::description(describe(ClaimStrategy::advisory))));
     const auto looked_at = [&] {
         return run(
             std::get<sql::FileLockPlan>(s.claim).recheck,
@@ -267,7 +267,7 @@ TEST_P(StatementResults, renew_extends_only_leases_still_held) {
     add("a", token);
     add("b\"\\,{}", token);
     add("c", later); // another worker has taken over this lease
-    const auto s = statements(detail::Table(detail::Access::description(
+    const auto s = statements(detail::TableSpec(detail::Access::description(
         rowq::table("jobs").id("id").locked_until("lease").payload("payload"))));
     const std::vector<Id> names{
         std::string("gone"), std::string("c"), std::string("b\"\\,{}"), std::string("a")};

@@ -39,7 +39,7 @@ protected:
         auto table = rowq::table("events")
                          .id("id")
                          .priority("priority")
-                         .retry_after("due")
+                         .due_at("due")
                          .attempt("attempt")
                          .payload("payload");
         if (lease()) table = table.locked_until("lease");
@@ -62,7 +62,7 @@ protected:
             "INSERT INTO events (id, seq, name, priority, payload) VALUES (1, 1, 'a', 3, '1'), "
             "(2, 2, 'a', 2, '2'), (3, 3, 'a', 1, '3'), (4, 4, 'b', 0, '4')");
         if (shape.status) session().run("UPDATE events SET id = 10 - id");
-        detail::Table table(detail::Access::description(events()));
+        detail::TableSpec table(detail::Access::description(events()));
         if (shape.reads == Reads::keys) table.order_by_key(shape.order);
         for (const auto& ddl :
              detail::sql::required_indexes_ddl(detail::sql::dialect_for(GetParam().server), table))

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 constexpr auto mails = rowq::table("Mails")
                            .id("id", generated)
                            .queue("queue")
-                           .retry_after("due", generated)
+                           .due_at("due", generated)
                            .attempt("attempt", generated)
                            .locked_until("locked_until")
                            .headers("headers", generated)

@@ -238,7 +238,7 @@ TEST_P(Transactions, a_transaction_kept_past_its_handler_takes_no_effect) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
     const auto refused = error_of([&] { kept->run("SELECT 1"); });
     ASSERT_TRUE(refused);
-    EXPECT_EQ(refused->code(), ErrorCode::transaction_held);
+    EXPECT_EQ(refused->code(), ErrorCode::transaction_escaped);
     broker.stop();
     EXPECT_EQ(noted(), 0);
     EXPECT_EQ(count(), 1);

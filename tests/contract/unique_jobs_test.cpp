@@ -663,7 +663,7 @@ TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
         " PRIMARY KEY, due bigint NOT NULL, payload json, unique_slot bigint, k varchar(99), UNIQUE (unique_slot, k))");
     const auto events = table("events")
                             .id("id", binary_uuid)
-                            .retry_after(epoch_seconds("due"))
+                            .due_at(epoch_seconds("due"))
                             .payload("payload")
                             .unique_key("k");
     Publisher<std::string> outbox(*pushing, events);

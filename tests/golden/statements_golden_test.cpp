@@ -112,7 +112,7 @@ TEST_P(GoldenTables, ddl_and_catalog) {
                 golden_text("init, " + std::string(to_string(options.strategy)), {ddl, {}, {}}, "");
     }
     for (const char* name : {"jobs", "main.It's \"mine\""}) {
-        const detail::Table table(detail::Access::description(rowq::table(name).id("id")));
+        const detail::TableSpec table(detail::Access::description(rowq::table(name).id("id")));
         text +=
             golden_text("the columns of " + std::string(name), dialect.catalog_columns(table), "");
         text +=

@@ -53,7 +53,7 @@ private:
     std::string group_;
     std::unique_ptr<detail::db::Database> database_;
     Clock clock_;
-    detail::Table table_;
+    detail::TableSpec table_;
     detail::SubscriptionOptions options_;
     detail::claim::Queue queue_;
     detail::claim::DisconnectMonitor monitor_;

@@ -67,7 +67,7 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
     const auto add = [&](std::string_view ending, const rowq::detail::Description& description,
                          std::string dead_letter) {
         tables.push_back(
-            {name + "_" + std::string(ending), detail::Table(description), std::move(dead_letter)});
+            {name + "_" + std::string(ending), detail::TableSpec(description), std::move(dead_letter)});
     };
     const auto with_strategy = [&](auto table) {
         if (strategy == ClaimStrategy::lease) return table.locked_until("locked_until");
@@ -131,7 +131,7 @@ std::vector<DescribedTable> described_tables() {
         add_strategy(tables, strategy);
     tables.push_back(
         {"lease_quoted",
-         detail::Table(detail::Access::description(rowq::table("main.Two \"Words\"")
+         detail::TableSpec(detail::Access::description(rowq::table("main.Two \"Words\"")
                                                        .id("The \"Id\"")
                                                        .queue("select")
                                                        .locked_until("lease end")
@@ -150,7 +150,7 @@ detail::sql::Catalog catalog_of(Server server, const DescribedTable& described) 
     sql::CatalogIndex claim{"claim", {}, ""};
     if (const auto* queue = described.table.queue_column()) claim.columns.push_back(*queue);
     for (const auto role :
-         {detail::Role::queue, detail::Role::priority, detail::Role::retry_after,
+         {detail::Role::queue, detail::Role::priority, detail::Role::due_at,
           detail::Role::id}) {
         if (described.table.has(role)) claim.columns.push_back(described.table.column(role));
     }
@@ -253,7 +253,7 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
 }
 
 std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
-    const detail::sql::Dialect& dialect, const detail::Table& table) {
+    const detail::sql::Dialect& dialect, const detail::TableSpec& table) {
     const sql::JobView view{{dialect, table}};
     return {
         {"insert", detail::sql::insert_jobs(dialect, table, {})},

@@ -16,7 +16,7 @@ namespace rowq::test {
 
 struct DescribedTable {
     std::string name; // "lease_full"
-    detail::Table table;
+    detail::TableSpec table;
     std::string dead_letter;
 };
 
@@ -35,7 +35,7 @@ struct DescribedTable {
 
 // Returns the statements of publishers and the CLI: insert and stats.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
-    const detail::sql::Dialect& dialect, const detail::Table& table);
+    const detail::sql::Dialect& dialect, const detail::TableSpec& table);
 
 // Returns the statements for multi-row insert, redrive and purge.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(

@@ -88,7 +88,7 @@ rowq::Table<void> describe(ClaimStrategy strategy, const Roles& roles, std::stri
     auto table = rowq::table(name).id("id", generated).payload("payload");
     if (roles.queue) table = table.queue("queue");
     if (roles.priority) table = table.priority("priority", generated);
-    if (roles.retry_after) table = table.retry_after("retry_after", generated);
+    if (roles.retry_after) table = table.due_at("retry_after", generated);
     if (roles.attempt) table = table.attempt("attempt", generated);
     if (roles.headers) table = table.headers("headers", generated);
     if (roles.processed_at) table = table.processed_at("processed_at");

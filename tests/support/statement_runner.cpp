@@ -88,7 +88,7 @@ Rows execute(
     return session.rows("EXECUTE rowq_test" + (list.empty() ? "" : "(" + list + ")"));
 }
 
-detail::sql::Catalog read_catalog(Session& session, Server server, const detail::Table& table) {
+detail::sql::Catalog read_catalog(Session& session, Server server, const detail::TableSpec& table) {
     const auto& dialect = detail::sql::dialect_for(server);
     const auto columns =
         values_of(execute(session, server, dialect.catalog_columns(table)), "ttfftn");

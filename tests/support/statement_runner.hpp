@@ -22,6 +22,6 @@ Rows execute(
 
 // Reads the table's columns and indexes from the server's catalog.
 [[nodiscard]] detail::sql::Catalog read_catalog(
-    Session& session, Server server, const detail::Table& table);
+    Session& session, Server server, const detail::TableSpec& table);
 
 } // namespace rowq::test

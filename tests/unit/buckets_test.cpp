@@ -49,7 +49,7 @@ std::string bucket_refusals(
     detail::db::Kind kind = detail::db::Kind::postgres) {
     const std::string queue = "q";
     const detail::preflight::Request request{
-        .table = detail::Table(detail::Access::description(table)),
+        .table = detail::TableSpec(detail::Access::description(table)),
         .queue = queue,
         .options = options,
         .lease = std::chrono::seconds(30)};

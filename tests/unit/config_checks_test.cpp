@@ -16,7 +16,7 @@ protected:
 
     [[nodiscard]] detail::preflight::Request request(const rowq::Table<void>& described) const {
         return {
-            .table = detail::Table(detail::Access::description(described)),
+            .table = detail::TableSpec(detail::Access::description(described)),
             .queue = queue,
             .options = options,
             .lease = std::chrono::seconds(30)};

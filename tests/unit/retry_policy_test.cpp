@@ -15,7 +15,7 @@ namespace rowq::detail::consume { namespace {
 using namespace std::chrono_literals;
 
 const Table with_delay{
-    Access::description(rowq::table("t").id("id").retry_after("due").payload("p"))};
+    Access::description(rowq::table("t").id("id").due_at("due").payload("p"))};
 const Table without_delay{Access::description(rowq::table("t").id("id").payload("p"))};
 
 TEST(Backoff, NeverFallsIsCappedAndFiniteForAnyAttempt) {

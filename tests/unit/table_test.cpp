@@ -76,7 +76,7 @@ TEST(Columns, reject_duplicate_names_and_roles) {
         "column \"b\": the role is given twice: another column has it (table \"jobs\")";
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().queue("a").queue("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().priority("a").priority("b")); }), twice);
-    EXPECT_EQ(refusal([] { static_cast<void>(jobs().retry_after("a").retry_after("b")); }), twice);
+    EXPECT_EQ(refusal([] { static_cast<void>(jobs().due_at("a").due_at("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().attempt("a").attempt("b")); }), twice);
     EXPECT_EQ(
         refusal([] { static_cast<void>(jobs().locked_until("a").locked_until("b")); }), twice);
@@ -151,8 +151,8 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
                            .queue(names[2])
                            .locked_until(names[3])
                            .payload(names[4]);
-    const detail::Table a(detail::Access::description(constant));
-    const detail::Table b(detail::Access::description(built));
+    const detail::TableSpec a(detail::Access::description(constant));
+    const detail::TableSpec b(detail::Access::description(built));
     ASSERT_EQ(a.columns().size(), b.columns().size());
     for (std::size_t i = 0; i < a.columns().size(); ++i) {
         EXPECT_EQ(a.columns()[i].name, b.columns()[i].name);
@@ -166,10 +166,10 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
 
 TEST(Descriptions, map_roles_to_columns) {
     using detail::Role;
-    const detail::Table table(detail::Access::description(jobs()
+    const detail::TableSpec table(detail::Access::description(jobs()
                                                               .queue("queue", generated)
                                                               .priority("weight")
-                                                              .retry_after("due", generated)
+                                                              .due_at("due", generated)
                                                               .attempt("tries", generated)
                                                               .processed_at("done")
                                                               .headers("meta")
@@ -179,7 +179,7 @@ TEST(Descriptions, map_roles_to_columns) {
     EXPECT_EQ(table.column(Role::id), "id");
     EXPECT_EQ(table.column(Role::queue), "queue");
     EXPECT_EQ(table.column(Role::priority), "weight");
-    EXPECT_EQ(table.column(Role::retry_after), "due");
+    EXPECT_EQ(table.column(Role::due_at), "due");
     EXPECT_EQ(table.column(Role::attempt), "tries");
     EXPECT_EQ(table.column(Role::processed_at), "done");
     EXPECT_EQ(table.column(Role::headers), "meta");
@@ -195,19 +195,19 @@ TEST(Descriptions, map_roles_to_columns) {
 
 TEST(Descriptions, determine_the_claim_strategy) {
     EXPECT_EQ(
-        detail::Table(detail::Access::description(jobs())).strategy(), ClaimStrategy::row_lock);
+        detail::TableSpec(detail::Access::description(jobs())).strategy(), ClaimStrategy::row_lock);
     EXPECT_EQ(
-        detail::Table(detail::Access::description(jobs().locked_until("l"))).strategy(),
+        detail::TableSpec(detail::Access::description(jobs().locked_until("l"))).strategy(),
         ClaimStrategy::lease);
     EXPECT_EQ(
-        detail::Table(detail::Access::description(jobs().lock_key("k"))).strategy(),
+        detail::TableSpec(detail::Access::description(jobs().lock_key("k"))).strategy(),
         ClaimStrategy::advisory);
 }
 
 TEST(Descriptions, name_roles_as_the_builder_does) {
     using detail::Role;
     const std::vector<std::string_view> names{
-        "id",           "queue",         "priority",      "retry_after", "attempt", "locked_until",
+        "id",           "queue",         "priority", "due_at", "attempt", "locked_until",
         "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
         "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
         "unique_slot",  "order_by",      "header_column", "data"};
@@ -218,7 +218,7 @@ TEST(Descriptions, name_roles_as_the_builder_does) {
 
 TEST(Descriptions, cut_lock_keys_into_texts_and_columns) {
     const auto parts = [](std::string_view key) {
-        const detail::Table table(detail::Access::description(jobs().lock_key(key)));
+        const detail::TableSpec table(detail::Access::description(jobs().lock_key(key)));
         std::string text;
         for (const auto& part : table.lock_key())
             text += (part.is_column ? "<" : "[") + part.text + (part.is_column ? ">" : "]");
@@ -237,7 +237,7 @@ TEST(Descriptions, give_a_rows_columns_in_their_order) {
                            .attempt("attempt")
                            .column("cents", &Transfer::cents);
     EXPECT_EQ(
-        detail::Table(detail::Access::description(table)).row_columns(),
+        detail::TableSpec(detail::Access::description(table)).row_columns(),
         (std::vector<std::string>{"id", "note", "cents"}));
 }
 

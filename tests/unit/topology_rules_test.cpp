@@ -23,7 +23,7 @@ protected:
     [[nodiscard]] detail::preflight::Findings check(
         detail::db::Cluster cluster, const rowq::Table<void>& table) const {
         const detail::preflight::Request request{
-            .table = detail::Table(detail::Access::description(table)),
+            .table = detail::TableSpec(detail::Access::description(table)),
             .queue = queue,
             .options = options,
             .lease = std::chrono::seconds(30)};

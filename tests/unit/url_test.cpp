@@ -131,7 +131,7 @@ TEST(OpenDatabase, reports_a_missing_driver) {
     for (const std::string url : {"mysql://u:hunter2@h/d", "mariadb://u:hunter2@h/d"}) {
         const auto error = error_of_opening(url);
         ASSERT_TRUE(error) << url;
-        EXPECT_EQ(error->code(), ErrorCode::dialect);
+        EXPECT_EQ(error->code(), ErrorCode::missing_driver);
         const std::string text = error->what();
         EXPECT_NE(text.find("MySQL"), std::string::npos) << text;
         EXPECT_EQ(text.find("hunter2"), std::string::npos) << text;
@@ -140,7 +140,7 @@ TEST(OpenDatabase, reports_a_missing_driver) {
 #if !ROWQ_WITH_POSTGRES
     const auto error = error_of_opening("postgresql://u:hunter2@h/d");
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::dialect);
+    EXPECT_EQ(error->code(), ErrorCode::missing_driver);
     EXPECT_NE(std::string(error->what()).find("libpq-dev"), std::string::npos) << error->what();
 #endif
 }

@@ -21,7 +21,7 @@ enum class Role : std::uint8_t {
     id,
     queue,
     priority,
-    retry_after,
+    due_at,
     attempt,
     locked_until, // the lease column, even if it is declared as locked_at
     processed_at,

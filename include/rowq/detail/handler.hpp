@@ -96,7 +96,7 @@ typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delive
 inline void check_not_moved(const Tx& tx) {
     if (Access::moved_from(tx))
         throw Error(
-            ErrorCode::transaction_held,
+            ErrorCode::transaction_escaped,
             "the handler returned with its Tx parameter moved from, so its writes are rolled back; "
             "pass the Tx on by reference, or move it back before returning");
 }

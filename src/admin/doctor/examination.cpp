@@ -105,10 +105,10 @@ std::optional<sql::ReadPlan> ModelSubscription::explain(
     const sql::Statement& statement, const std::optional<std::string>& queue) const {
     const auto& queries = sql::doctor_sql(target_.database.server().kind);
     auto inputs = example_inputs(target_, queue);
-    const bool by_time = target_.table.order_role() == Role::retry_after;
+    const bool by_time = target_.table.order_role() == Role::due_at;
     const query::Position cursor{
         std::int64_t{0},
-        by_time ? target_.table.time(Role::retry_after).encode(target_.now) : std::int64_t{0},
+        by_time ? target_.table.time(Role::due_at).encode(target_.now) : std::int64_t{0},
         inputs.id};
     inputs.cursor = &cursor;
     const auto values = query::bind(statement, inputs).parameters;
@@ -131,7 +131,7 @@ std::optional<sql::ReadPlan> ModelSubscription::explain(
     return queries.read_plan(target_.database.read(calls)[script->before.size()]);
 }
 
-db::Results ReadOnlyDatabase::read(std::span<const db::Call> calls, db::Limits limits) {
+db::Results ReadOnlyDatabase::read(std::span<const db::Call> calls, db::RunOptions limits) {
     limits.lock = lock_timeout;
     limits.response = response_timeout;
     return database_->read(calls, limits);
@@ -146,9 +146,9 @@ void ReadOnlyDatabase::prepare(std::span<const db::Query> queries) {
     for (const auto& query : queries) connection->prepare(query);
 }
 
-db::Results ReadOnlyDatabase::transact(const Work&, db::Limits) { refuse_write(); }
+db::Results ReadOnlyDatabase::transact(const Work&, db::RunOptions) { refuse_write(); }
 
-std::unique_ptr<db::PooledTransaction> ReadOnlyDatabase::open_transaction(db::Limits) {
+std::unique_ptr<db::PooledTransaction> ReadOnlyDatabase::open_transaction(db::RunOptions) {
     refuse_write();
 }
 

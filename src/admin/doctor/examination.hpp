@@ -69,12 +69,12 @@ public:
     [[nodiscard]] std::string name() const override { return database_->name(); }
     [[nodiscard]] db::Server server() override { return database_->server(); }
     [[nodiscard]] db::Cluster cluster() const noexcept override { return database_->cluster(); }
-    db::Results read(std::span<const db::Call> calls, db::Limits limits = {}) override;
+    db::Results read(std::span<const db::Call> calls, db::RunOptions limits = {}) override;
     void prepare(std::span<const db::Query> queries) override;
 
     // These throw.
-    db::Results transact(const Work& work, db::Limits limits = {}) override;
-    [[nodiscard]] std::unique_ptr<db::PooledTransaction> open_transaction(db::Limits) override;
+    db::Results transact(const Work& work, db::RunOptions limits = {}) override;
+    [[nodiscard]] std::unique_ptr<db::PooledTransaction> open_transaction(db::RunOptions) override;
     [[nodiscard]] std::unique_ptr<db::UserSession> wrap_connection(void* handle) override;
 
     // These are left to the database's owner.

@@ -79,7 +79,7 @@ void check_subscription(
 }
 
 // Returns the number of blocked groups that `table` has in the queue.
-std::size_t report_dead_heads(Examination& exam, const Table& table, const std::string& queue) {
+std::size_t report_dead_heads(Examination& exam, const TableSpec& table, const std::string& queue) {
     const auto& target = exam.target();
     const auto statement = sql::select_dead_heads({target.dialect, table, target.catalog});
     if (!statement) return 0;
@@ -235,12 +235,12 @@ void check_schedules(Examination& exam) {
 }
 
 void check_fifo_groups(Examination& exam) {
-    const Table& described = exam.subscription().planned().table;
+    const TableSpec& described = exam.subscription().planned().table;
     if (!described.has_dead_state()) return;
     std::size_t searched = 0, blocked = 0;
     for (const auto& queue : exam.stats().queues) {
         if (queue.dead.value == 0 || queue.due.value + queue.delayed.value == 0) continue;
-        Table table = described;
+        TableSpec table = described;
         if (table.keyed() && is_strict_by_key(exam.live(), queue.queue))
             table.order_by_key(FifoOrder::strict);
         if (!table.dead_head_blocks()) continue;

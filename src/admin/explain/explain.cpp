@@ -123,7 +123,7 @@ std::optional<HeldLock> sqlite_write_lock([[maybe_unused]] const std::string& pa
 // the time. What it cannot check becomes a note. The constructor's arguments must outlive it.
 class LockInspector {
 public:
-    LockInspector(db::Database& database, const Table& table, ExplainNotes& notes)
+    LockInspector(db::Database& database, const TableSpec& table, ExplainNotes& notes)
         : database_(database),
           table_(table),
           notes_(notes),
@@ -266,7 +266,7 @@ private:
     }
 
     db::Database& database_;
-    const Table& table_;
+    const TableSpec& table_;
     ExplainNotes& notes_;
     std::optional<sql::TableLockQueries> table_queries_; // empty on SQLite
 };
@@ -282,7 +282,7 @@ bool has_fair_worker(const LiveState& live, std::string_view queue) {
     });
 }
 
-Table with_order_of_workers(Table table, const JobFacts& facts, std::string_view queue) {
+TableSpec with_order_of_workers(TableSpec table, const JobFacts& facts, std::string_view queue) {
     if (table.fifo()) return table;
     const auto& live = facts.live;
     if (table.keyed() && has_fair_worker(live, queue)) {
@@ -334,7 +334,7 @@ public:
     // of delayed ones. Once a priority has only delayed rows left, the scan jumps to the next.
     [[nodiscard]] Scan scan() const {
         const auto t = table_sql();
-        const bool jumps = t.scans_by_priority() && !t.nullable(Role::retry_after);
+        const bool jumps = t.scans_by_priority() && !t.nullable(Role::due_at);
         Scan found{{0, Count::Accuracy::at_least}, {}};
         query::Position cursor;
         auto values = inputs();
@@ -443,7 +443,7 @@ private:
     const Target& target_;
     const JobFacts& facts_;
     const JobInfo& job_;
-    Table table_; // with the workers' FIFO order, or limited to the job's key
+    TableSpec table_; // with the workers' FIFO order, or limited to the job's key
 };
 
 std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {

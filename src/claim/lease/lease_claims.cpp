@@ -628,7 +628,7 @@ bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
                   : SettlementCalls{
                         query::bind(retry, {.id = job.id, .token = token, .bucket = job.bucket})};
     // After a lock timeout, the job is redelivered when its lease expires.
-    const db::Limits limits{.lock = std::chrono::seconds(1)};
+    const db::RunOptions limits{.lock = std::chrono::seconds(1)};
     return !changed_nothing(db::retry_on_conflict(
         queue_.database, [&] { return queue_.database.write(calls, limits); }));
 }

@@ -31,7 +31,7 @@ const auto& renewal_plan(const Queue& queue) {
 } // namespace
 
 // An error is not reported here: the renewals report an outage, and the jobs their expiry.
-std::set<Id> LeaseGuard::hold(const std::set<Id>& ids, const db::Limits& limits) {
+std::set<Id> LeaseGuard::hold(const std::set<Id>& ids, const db::RunOptions& limits) {
     const auto& plan = std::get<sql::LeasePlan>(queue_.plan.claim).guard;
     try {
         if (plan && !ids.empty() && !queue_.database.server().shares_sessions) {
@@ -50,7 +50,7 @@ std::set<Id> LeaseGuard::hold(const std::set<Id>& ids, const db::Limits& limits)
 // Commits the previous transaction and begins the next in one round trip, so that the session is
 // never idle without a time limit.
 void LeaseGuard::change_locks(
-    const sql::LeasePlan::Guard& plan, const std::set<Id>& ids, const db::Limits& limits) {
+    const sql::LeasePlan::Guard& plan, const std::set<Id>& ids, const db::RunOptions& limits) {
     if (!session_) session_ = queue_.database.connect_unpooled();
     std::vector<Id> wanted;
     std::vector<db::Call> calls;
@@ -307,13 +307,13 @@ std::map<Id, Timestamp> LeaseSet::send(
         return lock_and_renew(round, transaction, std::move(inputs), tokens);
     };
     // extend() runs during a settlement, so the short renewal response timeout does not apply.
-    const auto timeouts = extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits();
+    const auto timeouts = extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout} : limits();
     db::retry_on_conflict(
         queue_.database, [&] { return queue_.database.transact(work, timeouts); });
     return tokens;
 }
 
-db::Limits LeaseSet::limits() const {
+db::RunOptions LeaseSet::limits() const {
     return {
         .response = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
         .lock = renewal_lock_timeout};

@@ -36,12 +36,12 @@ public:
     // Guards the jobs `ids` and no others, and returns those that are guarded. A job that is missing
     // from one result was unguarded for a while, even if the next result has it again. Returns none
     // after an error, and where a session cannot keep advisory locks.
-    [[nodiscard]] std::set<Id> hold(const std::set<Id>& ids, const db::Limits& limits);
+    [[nodiscard]] std::set<Id> hold(const std::set<Id>& ids, const db::RunOptions& limits);
     [[nodiscard]] bool empty() const noexcept { return session_ == nullptr; }
 
 private:
     void change_locks(
-        const sql::LeasePlan::Guard& plan, const std::set<Id>& ids, const db::Limits& limits);
+        const sql::LeasePlan::Guard& plan, const std::set<Id>& ids, const db::RunOptions& limits);
 
     const Queue& queue_;
     std::unique_ptr<db::Connection> session_;
@@ -106,7 +106,7 @@ private:
     [[nodiscard]] std::map<Id, Timestamp> renew_with_custom_sql(
         const Round& round, Timestamp expiry) const;
     [[nodiscard]] Inputs inputs_of(const Round& round) const;
-    [[nodiscard]] db::Limits limits() const;
+    [[nodiscard]] db::RunOptions limits() const;
     [[nodiscard]] std::vector<Id> lock_renewable(
         const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
     [[nodiscard]] static std::map<Id, Timestamp> read_tokens(

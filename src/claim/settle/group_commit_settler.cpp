@@ -400,7 +400,7 @@ bool Settler::commit_alone(const Item& item) {
 }
 
 std::vector<bool> Settler::commit_with_effects(
-    std::span<const Item> items, const db::Limits& limits,
+    std::span<const Item> items, const db::RunOptions& limits,
     const std::function<std::vector<bool>(db::Transaction&)>& change) {
     const auto spread = std::ranges::find_if(items, [](const Item& one) {
         return !one.settlement.effects.empty() && one.source->queue_.table.bucketed();

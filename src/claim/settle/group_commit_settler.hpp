@@ -197,7 +197,7 @@ private:
     // Commits `change`, which returns for each item whether it changed its row, and the effects of
     // those that it did change.
     [[nodiscard]] std::vector<bool> commit_with_effects(
-        std::span<const Item> items, const db::Limits& limits,
+        std::span<const Item> items, const db::RunOptions& limits,
         const std::function<std::vector<bool>(db::Transaction&)>& change);
 
     db::Database& database_;

@@ -36,7 +36,7 @@ bool moves_rows(const Run& run) {
 // Whether the statements rely on the server's lock timeout, so rowq must not time out before it.
 bool expects_lock_timeout(const Frame& frame) {
     return frame.lock_wait != nullptr ||
-           (frame.limits.lock.count() > 0 && frame.limits.response == Limits().response);
+           (frame.limits.lock.count() > 0 && frame.limits.response == RunOptions().response);
 }
 
 bool retries_lock_wait(const Frame& frame, const Error& error) {

@@ -275,7 +275,7 @@ PostgresConnection::SentRun PostgresConnection::send_run(
 
 // Sends BEGIN and the transaction's settings. All claims, renewals and batched settlements have a
 // lock timeout, so Citus's data nodes get their planner settings along with it.
-void PostgresConnection::send_begin(PgPipeline& pipeline, const Limits& limits) {
+void PostgresConnection::send_begin(PgPipeline& pipeline, const RunOptions& limits) {
     const Query& begin = begin_query(limits.isolation);
     const auto lock_timeout = limits.lock.count();
     if (!shared_.pools_transactions() && lock_timeout <= 0) return send_query(pipeline, begin);

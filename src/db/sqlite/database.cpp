@@ -114,13 +114,13 @@ Server SqliteDatabase::server() {
     return {Kind::sqlite, number / 1'000'000, number / 1'000 % 1'000, sqlite3_libversion()};
 }
 
-Results SqliteDatabase::read(std::span<const Call> calls, Limits) {
+Results SqliteDatabase::read(std::span<const Call> calls, RunOptions) {
     check_open();
     if (calls.empty()) return {};
     return with_reader([calls](SqliteConnection& session) { return session.read(calls); });
 }
 
-Results SqliteDatabase::transact(const Work& work, Limits requested) {
+Results SqliteDatabase::transact(const Work& work, RunOptions requested) {
     check_open();
     check_writable();
     SqliteLimits shortened = limits();
@@ -140,7 +140,7 @@ std::unique_ptr<CommitWatcher> SqliteDatabase::watch_commits() {
     return std::make_unique<SqliteCommitWatcher>(*this, file().path() + "-wal");
 }
 
-std::unique_ptr<PooledTransaction> SqliteDatabase::open_transaction(Limits) {
+std::unique_ptr<PooledTransaction> SqliteDatabase::open_transaction(RunOptions) {
     check_open();
     check_writable();
     return writer().open_transaction(this, limits(), shutdown_deadline_);

@@ -30,9 +30,9 @@ public:
     [[nodiscard]] Kind kind() const noexcept override { return Kind::sqlite; }
     [[nodiscard]] std::string name() const override { return url_.text; }
     [[nodiscard]] Server server() override;
-    Results read(std::span<const Call> calls, Limits limits) override;
-    Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(Limits limits) override;
+    Results read(std::span<const Call> calls, RunOptions limits) override;
+    Results transact(const Work& work, RunOptions limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
     void shrink_cache() override;

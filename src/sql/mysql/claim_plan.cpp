@@ -42,7 +42,7 @@ std::string guard_name(const TableSql& t) {
            literal("." + lower(t.table.relation()) + " ") + ", HEX(" + t.id + ")), 256)";
 }
 
-// The condition that no worker guards the row's lease. Empty unless Table::guards_leases().
+// The condition that no worker guards the row's lease. Empty unless TableSpec::guards_leases().
 Sql is_unguarded(const TableSql& t) {
     if (!t.table.guards_leases()) return {};
     return "(" + t.column(Role::locked_until) + " IS NULL OR IS_FREE_LOCK(" + guard_name(t) + "))";
@@ -134,7 +134,7 @@ std::optional<Statement> lock_after_cursor(const TableSql& t) {
 
 // Returns an expression that tries to lock the FIFO group `rowq_group`. WEIGHT_STRING maps names
 // that are equal under the column's collation to the same lock.
-std::string try_group_lock(const Table& table) {
+std::string try_group_lock(const TableSpec& table) {
     return "GET_LOCK(SHA2(CONCAT('rowq group ', " + mysql_database(table) + ", " +
            literal("." + lower(table.relation()) + " ") +
            (table.queue_column() != nullptr ? ", HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' '" : "") +
@@ -211,7 +211,7 @@ Sql scanned_group_has_no(const TableSql& t, Leases leases) {
 // key. The empty branch of the union gives the keys the type and collation of their column. Each key
 // gets a result row: without an id if it has no due job, or if that job is locked.
 Statement lock_first_of_keys(const TableSql& one_key) {
-    const Table table = one_key.table.with_key_scope(KeyScope::each_key);
+    const TableSpec table = one_key.table.with_key_scope(KeyScope::each_key);
     const TableSql t{one_key.dialect, table, one_key.catalog};
     const std::string key = t.column(Role::partition_key);
     const Sql due = conjunction({in_queue(t), is_claimable(t), is_unguarded(t)});

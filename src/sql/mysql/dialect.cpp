@@ -16,14 +16,14 @@ namespace rowq::detail::sql {
 
 namespace {
 
-void where_table(Sql& text, const Table& table) {
+void where_table(Sql& text, const TableSpec& table) {
     text << " WHERE table_name = " << literal(table.relation()) << " AND table_schema = "
          << (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
 }
 
 // Reports a table that does not use InnoDB. rowq needs row locks, and transactions to roll back a
 // partial dead-letter move.
-void other_engine(Sql& text, const Dialect& dialect, const Table& table) {
+void other_engine(Sql& text, const Dialect& dialect, const TableSpec& table) {
     const std::string name = dialect.quote_table(table.name());
     text << "SELECT CONCAT(" << literal(name + " uses the storage engine ")
          << ", engine, ', but rowq needs the transactions and row locks of InnoDB: ', "
@@ -79,11 +79,11 @@ public:
     }
 
     QueuePlan plan(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
     }
     // The empty subquery gives the result of COALESCE the column's collation.
-    std::optional<Statement> queue_collation(const Table& table) const override {
+    std::optional<Statement> queue_collation(const TableSpec& table) const override {
         const auto name = "COALESCE((SELECT " + quote(table.column(Role::queue)) + " FROM " +
                           quote_table(table.name()) + " LIMIT 0), 'a')";
         return Statement("SELECT " + name + " = 'A', " + name + " = 'a '");
@@ -103,7 +103,7 @@ public:
     Sql exact_text(const Sql& text) const override {
         return "CAST(CONVERT(" + text + " USING utf8mb4) AS binary)";
     }
-    Statement catalog_columns(const Table& table) const override {
+    Statement catalog_columns(const TableSpec& table) const override {
 
         Sql text;
         text << "SELECT column_name, column_type, is_nullable = 'YES',"
@@ -116,7 +116,7 @@ public:
         text << " ORDER BY ordinal_position";
         return text.build(*this);
     }
-    Statement catalog_indexes(const Table& table) const override {
+    Statement catalog_indexes(const TableSpec& table) const override {
 
         // A prefix index cannot sort by its column. A disabled index cannot be named in a hint; the natural
         // join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
@@ -128,19 +128,19 @@ public:
         text << " AND index_type = 'BTREE' ORDER BY index_name, seq_in_index";
         return text.build(*this);
     }
-    Statement catalog_unique_keys(const Table& table) const override {
+    Statement catalog_unique_keys(const TableSpec& table) const override {
 
         Sql text = "SELECT index_name, column_name FROM information_schema.statistics";
         where_table(text, table);
         return (text + " AND non_unique = 0 ORDER BY index_name").build(*this);
     }
-    std::optional<Statement> catalog_kind(const Table& table) const override {
+    std::optional<Statement> catalog_kind(const TableSpec& table) const override {
 
         Sql text = "SELECT 'view' FROM information_schema.tables";
         where_table(text, table);
         return (text + " AND table_type = 'VIEW'").build(*this);
     }
-    std::optional<Statement> conflicting_references(const Table& table) const override {
+    std::optional<Statement> conflicting_references(const TableSpec& table) const override {
         return Statement("SELECT DISTINCT table_name FROM " + mysql_references(table));
     }
     // Turns rowq's numbered placeholders (?1) into "?". Starts at VALUES to leave names untouched.
@@ -176,11 +176,11 @@ public:
         return Statement("SELECT UTC_TIMESTAMP(6)");
     }
     std::vector<std::string> type_problems(
-        const Table& table, const Catalog& catalog) const override {
+        const TableSpec& table, const Catalog& catalog) const override {
         return mysql_type_problems(table, catalog);
     }
     std::optional<Statement> unsafe_settings(
-        const Table& table, std::string_view dead_letter) const override {
+        const TableSpec& table, std::string_view dead_letter) const override {
 
         // Each branch of the UNION selects a message if its check fails, and no row otherwise.
         const std::string alter = "ALTER TABLE " + quote_table(table.name());
@@ -188,14 +188,14 @@ public:
         other_engine(text, *this, table);
         if (!dead_letter.empty() && !table.has(Role::queue))
             other_engine(
-                text, *this, Table(Access::description(rowq::table(dead_letter).id("id"))));
+                text, *this, TableSpec(Access::description(rowq::table(dead_letter).id("id"))));
         text
             << "SELECT 'binlog_format is STATEMENT, with which the "
                "server refuses writes at READ COMMITTED: SET GLOBAL binlog_format = ROW' FROM DUAL "
                "WHERE @@GLOBAL.log_bin = 1 AND @@SESSION.binlog_format = 'STATEMENT'";
         std::vector<std::string> columns;
         for (const Role role :
-             {Role::retry_after, Role::locked_until, Role::processed_at, Role::failed_at,
+             {Role::due_at, Role::locked_until, Role::processed_at, Role::failed_at,
               Role::order_by}) {
             if (table.has(role)) columns.push_back(literal(table.column(role)));
         }
@@ -213,8 +213,8 @@ public:
         return text.build(*this);
     }
     std::vector<std::string> schema_warnings(
-        const Table& table, const Catalog& catalog) const override;
-    std::string index_ddl(const Table& table, const IndexParts& index) const override;
+        const TableSpec& table, const Catalog& catalog) const override;
+    std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
     std::vector<std::string> init_ddl(const InitOptions& options) const override {
         return mysql_create_table(*this, options, max_name);
     }
@@ -257,14 +257,14 @@ std::string Mysql::list_of(
     return list.empty() ? "(NULL,NULL)" : list;
 }
 
-std::vector<std::string> Mysql::schema_warnings(const Table& table, const Catalog& catalog) const {
+std::vector<std::string> Mysql::schema_warnings(const TableSpec& table, const Catalog& catalog) const {
     auto texts = index_advice(*this, table, catalog);
     for (auto& text : mysql_type_warnings(*this, table, catalog)) texts.push_back(std::move(text));
     return texts;
 }
 
 // Ignores the predicate, because MySQL and MariaDB have no partial indexes.
-std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const {
+std::string Mysql::index_ddl(const TableSpec& table, const IndexParts& index) const {
     return "CREATE INDEX " + quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns;
 }
@@ -281,13 +281,13 @@ const Dialect& mariadb_dialect() {
     return dialect;
 }
 
-std::string mysql_references(const Table& table) {
+std::string mysql_references(const TableSpec& table) {
     return "information_schema.referential_constraints WHERE referenced_table_name = " +
            literal(table.relation()) + " AND unique_constraint_schema = " +
            (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
 }
 
-Statement mariadb_json_columns(const Table& table) {
+Statement mariadb_json_columns(const TableSpec& table) {
     return {
         "SELECT SUBSTR(check_clause, 12, CHAR_LENGTH(check_clause) - 12)"
         " FROM information_schema.check_constraints WHERE check_clause LIKE 'json_valid(%)'"
@@ -296,7 +296,7 @@ Statement mariadb_json_columns(const Table& table) {
         (table.schema().empty() ? "DATABASE()" : literal(table.schema()))};
 }
 
-std::string mysql_database(const Table& table) {
+std::string mysql_database(const TableSpec& table) {
     return "LOWER(" + (table.schema().empty() ? "DATABASE()" : literal(table.schema())) + ")";
 }
 

@@ -20,7 +20,7 @@ std::string citus_relation(std::string_view table) {
 
 Statement select_citus_extension() { return Statement(std::string(has_citus_extension)); }
 
-Statement select_citus_distribution(const Table& table) {
+Statement select_citus_distribution(const TableSpec& table) {
     return Statement(
         "SELECT column_to_column_name(logicalrelid, partkey), partmethod = 'h' AND repmodel = 's',"
         " (SELECT groupid = 0 FROM pg_dist_local_group) FROM pg_dist_partition"

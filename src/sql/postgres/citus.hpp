@@ -13,7 +13,7 @@ namespace rowq::detail::sql {
 
 // Needs the extension. Returns a row if Citus manages the table: its distribution column or NULL,
 // whether each of its hash shards is on one node, and whether the server is the coordinator.
-[[nodiscard]] Statement select_citus_distribution(const Table& table);
+[[nodiscard]] Statement select_citus_distribution(const TableSpec& table);
 
 // Raises an error that says what to do unless the server is a Citus coordinator.
 [[nodiscard]] std::string require_citus_ddl();

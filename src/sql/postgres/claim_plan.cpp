@@ -57,15 +57,15 @@ Sql with_priorities(const TableSql& t) {
            " AND rowq_number < " + max_priorities + ") ";
 }
 
-// A NULL retry_after sorts last but never compares as greater, so such rows need their own ranges:
+// A NULL due_at sorts last but never compares as greater, so such rows need their own ranges:
 // one for a cursor that is among them, and one for a cursor that is before them.
 std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
     const auto cast = [&](Parameter parameter, Role role) {
         return "CAST(" + parameter + " AS " +
                postgres_widest_type(t.catalog.find(t.table.column(role))) + ")";
     };
-    const Sql time = cast(Parameter::cursor_order, Role::retry_after);
-    const Sql later = "(" + t.column(Role::retry_after) + ", " + t.id + ") > (" +
+    const Sql time = cast(Parameter::cursor_order, Role::due_at);
+    const Sql later = "(" + t.column(Role::due_at) + ", " + t.id + ") > (" +
                       Parameter::cursor_order + ", " + Parameter::cursor_id + ")";
     const Sql among_nulls = t.id + " > CASE WHEN " + time + " IS NULL THEN " +
                             cast(Parameter::cursor_id, Role::id) + " END";
@@ -96,7 +96,7 @@ Sql select_chosen_rows(const TableSql& t, const Sql& columns, const Sql& locking
 }
 
 // Selects `columns` of the first `limit` due rows, if possible without reading delayed ones.
-// "retry_after IS NULL OR retry_after <= now" is not one index range, so the query reads the two
+// "due_at IS NULL OR due_at <= now" is not one index range, so the query reads the two
 // ranges separately. Across several priorities, the condition filters an ordered scan instead.
 Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
     if (t.table.has_custom_claim()) return select_chosen_rows(t, columns, locking);
@@ -105,7 +105,7 @@ Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
     };
     // The key is matched as a range, so a narrower scan would still read to the end of the key.
     if (t.table.reads_by_key()) return select("", DueTime::past_or_null);
-    const bool nullable = t.sorts_by_due_time() && t.nullable(Role::retry_after);
+    const bool nullable = t.sorts_by_due_time() && t.nullable(Role::due_at);
     if (!t.scans_by_priority()) {
         if (!nullable || t.has(Role::priority)) return select("", DueTime::past_or_null);
         return "SELECT * FROM (" + select("", DueTime::past) +
@@ -126,7 +126,7 @@ Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
 }
 
 Sql due_rows_after(const TableSql& t, const Sql& columns, const Sql& locking) {
-    if (t.sorts_by_due_time() && t.nullable(Role::retry_after))
+    if (t.sorts_by_due_time() && t.nullable(Role::due_at))
         return select_due_ranges(t, columns, locking, ranges_after_nullable_cursor(t));
     std::vector<Sql> cursor;
     for (const auto& column : t.sort_columns()) cursor.emplace_back(column.cursor);

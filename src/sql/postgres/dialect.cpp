@@ -38,7 +38,7 @@ private:
 };
 
 std::vector<std::string> privileges_on_queue(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter) {
     Needed needed(dialect, table.name());
     for (const auto& column : table.columns()) needed.add("SELECT", column.name);
@@ -55,7 +55,7 @@ std::vector<std::string> privileges_on_queue(
         updates = true;
     };
     for (const Role role :
-         {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at, Role::status,
+         {Role::due_at, Role::attempt, Role::locked_until, Role::processed_at, Role::status,
           Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::unique_slot})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
@@ -67,7 +67,7 @@ std::vector<std::string> privileges_on_queue(
 
 // A dead-letter move copies every writable column, so it needs privileges on all of them.
 std::vector<std::string> privileges_to_move(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view destination) {
     Needed from(dialect, table.name());
     Needed to(dialect, destination);
@@ -83,7 +83,7 @@ std::vector<std::string> privileges_to_move(
 // PostgreSQL: checks the privileges that a subscription needs.
 // A GRANT lists columns only if the user already has that privilege on other columns of the table.
 Statement postgres_missing_privileges(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter) {
     auto needed = privileges_on_queue(dialect, table, catalog, dead_letter);
     if (!dead_letter.empty() && !table.has(Role::queue)) {
@@ -170,7 +170,7 @@ public:
     }
 
     QueuePlan plan(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_plan({*this, table, catalog, dead_letter});
     }
     std::string advisory_key_is_free(const TableSql& t) const override {
@@ -182,7 +182,7 @@ public:
     std::string last_failure(const std::string& column, std::string_view key) const override {
         return "(" + column + " -> -1 ->> " + literal(key) + ")";
     }
-    Statement catalog_columns(const Table& table) const override {
+    Statement catalog_columns(const TableSpec& table) const override {
 
         // Reports a domain as its base type, and an enum as MySQL does.
         // Returns no rows if the table does not exist.
@@ -204,7 +204,7 @@ public:
             << ") AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
         return text.build(*this);
     }
-    Statement catalog_indexes(const Table& table) const override {
+    Statement catalog_indexes(const TableSpec& table) const override {
 
         // Reports any column order other than ASC NULLS LAST as descending, because it too forces a sort.
         // If all partitions have an index of their own with the same definition, reports one of those too.
@@ -230,7 +230,7 @@ public:
             << "))) AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
         return text.build(*this);
     }
-    Statement catalog_unique_keys(const Table& table) const override {
+    Statement catalog_unique_keys(const TableSpec& table) const override {
 
         // An index does not cover a column whose own collation treats more values as equal.
         return {
@@ -242,7 +242,7 @@ public:
             " WHERE indisunique AND indisvalid AND indpred IS NULL AND indrelid = to_regclass(" +
             literal(quote_table(table.name())) + ") ORDER BY 1"};
     }
-    std::optional<Statement> catalog_kind(const Table& table) const override {
+    std::optional<Statement> catalog_kind(const TableSpec& table) const override {
 
         return {
             "SELECT CASE relkind WHEN 'p' THEN 'partitioned' WHEN 'v' THEN 'view' ELSE 'parent' END"
@@ -252,7 +252,7 @@ public:
     }
     bool checks_ids() const noexcept override { return true; }
     std::vector<std::string> schema_warnings(
-        const Table& table, const Catalog& catalog) const override {
+        const TableSpec& table, const Catalog& catalog) const override {
         auto warnings = Dialect::schema_warnings(table, catalog);
         for (auto& warning : postgres_partition_warnings({*this, table, catalog}))
             warnings.push_back(std::move(warning));
@@ -300,7 +300,7 @@ public:
         return Statement("SELECT clock_timestamp()");
     }
     // For an empty table all indexes look equally cheap, so a lookup by id may scan a whole index.
-    std::optional<Statement> analyze_if_stale(const Table& table) const override {
+    std::optional<Statement> analyze_if_stale(const TableSpec& table) const override {
         const std::string block =
             "DECLARE stale regclass; BEGIN FOR stale IN SELECT oid FROM pg_class WHERE oid = ANY(ARRAY(" +
             postgres_leaves(*this, table) + ") || CAST(to_regclass(" +
@@ -327,18 +327,18 @@ public:
         return Statement("LISTEN " + quote(channel));
     }
     std::optional<Statement> session_timeouts(ClaimStrategy strategy) const override;
-    std::string schema_usage_grant(const Table& table) const override {
+    std::string schema_usage_grant(const TableSpec& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
     std::optional<Statement> missing_privileges(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_missing_privileges(*this, table, catalog, dead_letter);
     }
     std::vector<std::string> type_problems(
-        const Table& table, const Catalog& catalog) const override {
+        const TableSpec& table, const Catalog& catalog) const override {
         return postgres_type_problems(table, catalog);
     }
-    std::string index_ddl(const Table& table, const IndexParts& index) const override;
+    std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
     std::vector<std::string> init_ddl(const InitOptions& options) const override {
         return postgres_create_table(*this, options);
     }
@@ -356,7 +356,7 @@ std::optional<Statement> Postgres::session_timeouts(ClaimStrategy strategy) cons
         names + ") ORDER BY name");
 }
 
-std::string Postgres::index_ddl(const Table& table, const IndexParts& index) const {
+std::string Postgres::index_ddl(const TableSpec& table, const IndexParts& index) const {
     return "CREATE INDEX IF NOT EXISTS " +
            quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns +

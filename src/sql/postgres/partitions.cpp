@@ -5,7 +5,7 @@
 namespace rowq::detail::sql {
 
 // Avoids pg_partition_tree(), which waits for locks on the partitions.
-std::string postgres_leaves(const Dialect& dialect, const Table& table) {
+std::string postgres_leaves(const Dialect& dialect, const TableSpec& table) {
     return "WITH RECURSIVE rowq_tree(relid) AS (SELECT inhrelid FROM pg_inherits"
            " WHERE inhparent = to_regclass(" +
            literal(dialect.quote_table(table.name())) +

@@ -8,7 +8,7 @@
 namespace rowq::detail::sql {
 
 // Selects the OIDs of the table's leaf partitions; none if it is not partitioned.
-[[nodiscard]] std::string postgres_leaves(const Dialect& dialect, const Table& table);
+[[nodiscard]] std::string postgres_leaves(const Dialect& dialect, const TableSpec& table);
 
 // A condition that is true, or raises an error if several rows have the id `id`. Empty unless
 // Catalog::ids_may_repeat. The rows to count can be narrowed by appending " AND .." to `id`.

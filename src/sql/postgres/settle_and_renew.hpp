@@ -21,7 +21,7 @@ inline constexpr const char* postgres_is_listed = " BETWEEN rowq_id AND rowq_id"
 [[nodiscard]] Statement postgres_update_expired(
     const TableSql& t, const Sql& assignments, const Sql& condition);
 
-// The condition that no worker guards the row's lease. Empty unless Table::guards_leases().
+// The condition that no worker guards the row's lease. Empty unless TableSpec::guards_leases().
 [[nodiscard]] Sql postgres_is_unguarded(const TableSql& t);
 [[nodiscard]] LeasePlan::Guard postgres_lease_guard(const TableSql& t);
 

@@ -77,7 +77,7 @@ CandidateScan candidates(const TableSql& t) {
     };
     const std::size_t fixed = t.scans_by_priority() ? 1 : 0;
     std::vector<Sql> from_head, after_cursor;
-    if (order[fixed].role == Role::retry_after && t.nullable(Role::retry_after))
+    if (order[fixed].role == Role::due_at && t.nullable(Role::due_at))
         from_head.push_back(select_range(t, fixed, false, DueTime::null));
     from_head.push_back(select_range(t, fixed, false, due_time(fixed)));
     for (std::size_t equal = order.size(); equal-- > fixed;)

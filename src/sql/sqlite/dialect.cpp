@@ -13,7 +13,7 @@ namespace rowq::detail::sql {
 
 namespace {
 
-std::string pragma(std::string_view function, const Table& table) {
+std::string pragma(std::string_view function, const TableSpec& table) {
     std::string text = std::string(function) + "(" + literal(table.relation());
     if (!table.schema().empty()) text += ", " + literal(table.schema());
     return text + ")";
@@ -21,7 +21,7 @@ std::string pragma(std::string_view function, const Table& table) {
 
 // Returns the SQL condition that a column is an alias of the rowid. Such a column is implicitly NOT
 // NULL and indexed.
-std::string is_rowid(const Table& table) {
+std::string is_rowid(const TableSpec& table) {
     return "(pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM " +
            pragma("pragma_table_xinfo", table) + " WHERE pk > 0) = 1)";
 }
@@ -71,7 +71,7 @@ public:
     }
 
     QueuePlan plan(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return sqlite_plan({*this, table, catalog, dead_letter});
     }
     Sql appended_error(const std::string& column) const override {
@@ -86,7 +86,7 @@ public:
     Sql contains(const Sql& whole, const Sql& part) const override {
         return "instr(" + whole + ", " + part + ") > 0";
     }
-    Statement catalog_columns(const Table& table) const override {
+    Statement catalog_columns(const TableSpec& table) const override {
 
         Sql text;
         text << "SELECT name, type, \"notnull\" = 0 AND NOT " << is_rowid(table)
@@ -95,7 +95,7 @@ public:
              << " WHERE hidden <> 1 ORDER BY cid";
         return text.build(*this);
     }
-    Statement catalog_indexes(const Table& table) const override {
+    Statement catalog_indexes(const TableSpec& table) const override {
 
         const bool schema = !table.schema().empty();
         Sql text;
@@ -115,7 +115,7 @@ public:
             << " AND type = 'table' AND NOT wr ORDER BY 1, 2";
         return text.build(*this);
     }
-    Statement catalog_unique_keys(const Table& table) const override {
+    Statement catalog_unique_keys(const TableSpec& table) const override {
 
         // An index does not cover a column whose own collation treats more values as equal. No pragma gives
         // a column's collation, so this looks for an explicit BINARY on a table that names another.
@@ -136,7 +136,7 @@ public:
             ") x WHERE l.\"unique\" AND NOT l.partial AND x.key UNION ALL SELECT '(rowid)', name FROM " +
             pragma("pragma_table_xinfo", table) + " WHERE " + is_rowid(table) + " ORDER BY 1"};
     }
-    std::optional<Statement> catalog_kind(const Table& table) const override {
+    std::optional<Statement> catalog_kind(const TableSpec& table) const override {
         return Statement(
             "SELECT type FROM " + (table.schema().empty() ? "" : quote(table.schema()) + ".") +
             "sqlite_master WHERE type = 'view' AND name = " + literal(table.relation()) +
@@ -165,16 +165,16 @@ public:
         return nlohmann::json(std::move(list)).dump();
     }
     std::vector<std::string> type_problems(
-        const Table& table, const Catalog& catalog) const override {
+        const TableSpec& table, const Catalog& catalog) const override {
         return sqlite_type_problems(table, catalog);
     }
-    std::string index_ddl(const Table& table, const IndexParts& index) const override;
+    std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
     std::vector<std::string> init_ddl(const InitOptions& options) const override {
         return sqlite_create_table(*this, options);
     }
 };
 
-std::string Sqlite::index_ddl(const Table& table, const IndexParts& index) const {
+std::string Sqlite::index_ddl(const TableSpec& table, const IndexParts& index) const {
     const std::string schema = table.schema().empty() ? "" : quote(table.schema()) + ".";
     return "CREATE INDEX IF NOT EXISTS " + schema +
            quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +

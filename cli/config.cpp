@@ -221,7 +221,7 @@ void read_columns(detail::Description& table, Entry& entry) {
          {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt,
           Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
           Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at,
-          Role::bucket, Role::unique_key}) {
+          Role::bucket, Role::unique_key, Role::kind}) {
         const bool found = entry.column(to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });

@@ -3,7 +3,7 @@
 
 #include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
-#include "consume/retry_policy.hpp"
+#include "consume/job_policy.hpp"
 #include "global_options.hpp"
 #include "post/header_fields.hpp"
 #include "post/response_rules.hpp"

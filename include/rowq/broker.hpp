@@ -6,6 +6,7 @@
 #include <rowq/detail/batch_handler.hpp>
 #include <rowq/dialect.hpp>
 #include <rowq/health.hpp>
+#include <rowq/kinds.hpp>
 #include <rowq/middleware.hpp>
 #include <rowq/new_connection.hpp>
 #include <rowq/observer.hpp>
@@ -159,6 +160,12 @@ private:
     detail::BrokerConfig config_;
 };
 
+/// What Broker::run_job() does if its job cannot be claimed. Subscriptions skip such jobs instead.
+enum class WaitPolicy : std::uint8_t {
+    wait,   ///< wait until it can
+    nowait, ///< fail at once
+};
+
 class Broker;
 struct Schedule; // <rowq/schedule.hpp>
 
@@ -222,7 +229,8 @@ public:
     /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not
     /// copied; see DefaultCodec for its lifetime.
     ///
-    /// @param handler Called concurrently by all workers of the subscription.
+    /// @param handler Called concurrently by all workers of the subscription, for jobs of any kind.
+    ///   Pass Kinds to have a handler for each kind.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
     /// @throws Error `invalid_config` if `queue` is missing, is given for a table without a queue
     ///   column, or the payload column is missing; `already_subscribed` for a second subscription
@@ -284,6 +292,20 @@ public:
     /// stop(). A second signal terminates the process immediately.
     /// @throws Error as start(); `invalid_config` if more than 16 brokers are in run() at once.
     void run();
+
+    /// Like run(), but makes one attempt at one job, and then stops the broker. The subscription to
+    /// the job's queue runs it, even if it is not due yet. No other job runs or is enqueued.
+    ///
+    /// All guarantees hold, so the job cannot be claimed while another worker or transaction holds
+    /// it, its queue is paused, a limit is reached or an earlier job of its group is unfinished.
+    ///
+    /// @return The committed outcome. Empty if there is none, because the broker was asked to stop,
+    ///   the job was cancelled, or its claim was lost.
+    /// @throws Error as run(), and:
+    /// - `not_found`: no unfinished job has this id, or another worker finished it meanwhile.
+    /// - `invalid_config`: no subscription has a handler for it, or they read several tables.
+    /// - `database`, with ErrorCause::lock_not_available: for WaitPolicy::nowait. It says why.
+    std::optional<Outcome> run_job(const Id& id, WaitPolicy policy = WaitPolicy::wait);
 
     /// Shuts down gracefully. A stopped broker cannot be restarted.
     ///

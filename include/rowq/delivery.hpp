@@ -56,6 +56,9 @@ public:
     /// Returns the queue name, or an empty string if the table has no queue column.
     [[nodiscard]] const std::string& queue() const noexcept { return state_->content.queue; }
 
+    /// Returns the job's kind as it is stored, or an empty string if it has none.
+    [[nodiscard]] const std::string& kind() const noexcept { return state_->content.kind; }
+
     /// Returns the partition key as text, or std::nullopt if the job has none.
     [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
         return state_->content.partition_key;

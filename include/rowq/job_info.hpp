@@ -55,6 +55,7 @@ struct JobInfo {
     std::optional<std::string> last_error = {}; ///< the message of the latest failure
     std::vector<RecordedFailure> errors = {};   ///< oldest first
     std::optional<std::string> worker = {};     ///< who runs the job, or ran it last
+    std::string kind = {}; ///< empty if the job has none
 };
 
 /// One job with its whole row.
@@ -152,6 +153,7 @@ struct WorkerSubscription {
     bool unordered_keys = false;          ///< runs jobs with the same partition key side by side
     bool fair = false;                    ///< see Subscription::fair()
     std::string worker_pool = {};         ///< see SubscriptionHealth::worker_pool
+    std::vector<std::string> kinds = {}; ///< the kinds that it claims, with aliases; empty: all
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {

@@ -25,6 +25,7 @@ struct HandledJob {
     /// What the handler returned. Empty before it ran, if it threw, and if it owns its delivery.
     /// Middleware may set it, but that has no effect on a delivery that the handler has taken.
     std::optional<Outcome> outcome = {};
+    std::string kind = {}; ///< see Delivery::kind()
 };
 
 /// One call of a handler. Valid only during Middleware::handle().

@@ -18,6 +18,8 @@ namespace rowq {
 /// If an option is unset and its column is `generated`, the database's column default applies
 /// instead of the default given here.
 struct PushOptions {
+    /// Selects the job's handler; see Kinds. UTF-8 text. Requires a `kind` column. Default: none.
+    std::optional<std::string> kind = {};
     /// The time until the job is due, by the broker's clock. At most 100 years. Requires a
     /// `due_at` column. Default: due now.
     std::optional<std::chrono::microseconds> delay = {};
@@ -33,9 +35,9 @@ struct PushOptions {
     /// Text or an integer. Requires a `partition_key` column. In row mode, set the row's member
     /// instead. Default: NULL.
     std::optional<Id> partition_key = {};
-    /// Values for other columns, the same for each job: `{{"tenant", 7}, {"kind", "email"}}`. The
+    /// Values for other columns, the same for each job: `{{"tenant", 7}, {"region", "eu"}}`. The
     /// database converts text to the column's type. Of the columns with a role, this may set header
-    /// columns, `partition_key`, `created_at`, `order_by` and, for a single job, `id`. Any other
+    /// columns, `kind`, `partition_key`, `created_at`, `order_by` and, for a single job, `id`. Any other
     /// role causes Error `invalid_config`, and an unknown column causes `schema`. Default: none.
     std::map<std::string, Value> columns = {};
     /// The trace that the jobs belong to. It replaces the `traceparent` and `tracestate` of

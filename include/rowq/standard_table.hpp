@@ -43,8 +43,9 @@ struct StandardTableOptions {
 
 /// Describes the standard table, without connecting. Thread safe.
 ///
-/// Use it if a deployment step creates the table. Jobs have a queue, a priority, a due time, an
-/// attempt count, headers, a failure history, a dead state and a text payload.
+/// Use it if a deployment step creates the table. Jobs have a queue, a kind, a priority, a due time, an
+/// attempt count, headers, a failure history, a dead state and a text payload. A table that
+/// lacks the `kind` column works too, without kinds.
 ///
 /// @param options Must be those with which the table was created. In particular, workers that omit
 ///   `keep_done` would run finished jobs again.

@@ -3,6 +3,7 @@
 
 #include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
+#include <rowq/detail/job_options.hpp>
 #include <rowq/fifo_order.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/worker_pool.hpp>
@@ -10,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,16 +21,18 @@
 
 namespace rowq {
 
+/// For Subscription::max_attempts(): retry for ever.
+inline constexpr int unlimited_attempts = std::numeric_limits<int>::max();
+
 namespace detail {
 namespace consume {
 class Inbox;
 } // namespace consume
 
-inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
 inline constexpr std::size_t default_batch_size = 100;
 inline constexpr int max_key_weight = 1'000;
 
-struct SubscriptionOptions {
+struct SubscriptionOptions : JobOptions {
     std::size_t workers = 1;
     std::optional<WorkerPool> worker_pool;
     PoolShare pool_share;
@@ -37,14 +41,8 @@ struct SubscriptionOptions {
     std::chrono::milliseconds batch_wait{0};
     bool sync_settle = false;
     std::optional<std::chrono::milliseconds> lease;
-    std::optional<std::chrono::milliseconds> timeout;
-    std::chrono::milliseconds stuck_after = default_stuck_after;
-    std::optional<int> max_attempts;
     std::string dead_letter;
     std::chrono::milliseconds poll_interval{1'000};
-    std::chrono::milliseconds first_backoff{1'000};
-    std::chrono::milliseconds max_backoff{300'000};
-    std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
     std::optional<Outcome> on_decode_error;
     bool drain = false;
     bool ordered_by_key = false;
@@ -177,7 +175,8 @@ public:
     /// Without an `attempt` column, each subscription counts attempts in memory: the count restarts
     /// with the process and does not include crashes.
     ///
-    /// @param n At least 1. Default: unlimited.
+    /// @param n At least 1, or unlimited_attempts. Default: 25 if jobs can die and the table has
+    ///   `attempt` and `due_at` columns, which gives up after 4 to 9 days. Otherwise unlimited.
     Subscription& max_attempts(int n) {
         options_->max_attempts = n;
         return *this;
@@ -219,11 +218,11 @@ public:
     /// Sets the exponential backoff of the default failure policy. The delay doubles with each
     /// attempt, and jitter shortens it by up to 50%.
     /// @param first_delay The delay after attempt 1. Default: 1 s.
-    /// @param max_delay The maximum delay. Default: 5 min.
+    /// @param max_delay The maximum delay. Default: 1 day where max_attempts() defaults to 25,
+    ///   and otherwise 5 min.
     Subscription& backoff(
         std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
-        options_->first_backoff = first_delay;
-        options_->max_backoff = max_delay;
+        options_->backoff = {first_delay, max_delay};
         return *this;
     }
 
@@ -254,7 +253,8 @@ public:
     /// Makes Broker::run() return once the queue has no unfinished jobs, including delayed jobs and
     /// jobs running elsewhere. If several subscriptions drain, run() waits for all. Default: off.
     ///
-    /// Jobs behind the dead head of a strict FIFO group are reported by a warning, not awaited.
+    /// Jobs behind the dead head of a strict FIFO group, and kinds without a handler, are reported by
+    /// a warning and not awaited.
     Subscription& drain(bool on = true) {
         options_->drain = on;
         return *this;

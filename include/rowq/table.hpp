@@ -77,7 +77,7 @@ constexpr void check_second_role(std::string_view table, std::string_view name, 
         reject_column(table, name, "the column is named twice");
     const Role other = a == Role::header_column ? b : a;
     if (other != Role::id && other != Role::queue && other != Role::partition_key &&
-        other != Role::priority && other != Role::created_at && other != Role::data)
+        other != Role::priority && other != Role::created_at && other != Role::kind && other != Role::data)
         reject_column(
             table, name, "a header column cannot hold the payload, the headers or the job's state");
 }
@@ -245,6 +245,12 @@ public:
     /// Equivalent to queue(column), because publishers always write the queue name.
     [[nodiscard]] constexpr Table queue(std::string_view column, Generated) const {
         return with(detail::Role::queue, column, true);
+    }
+
+    /// Sets the column that names each job's kind; see Kinds. Its values are read as text, and NULL
+    /// or an empty text means no kind. A push without a kind uses the column's default.
+    [[nodiscard]] constexpr Table kind(std::string_view column) const {
+        return with(detail::Role::kind, column, true);
     }
 
     /// Makes each queue a FIFO group: its jobs run one at a time, in claim order, across all
@@ -460,7 +466,7 @@ public:
 
     /// Adds a column to Delivery::headers() under its own name, unless it is NULL. In a push, the
     /// header of that name fills the column. May be repeated, and needs no headers() column.
-    /// @param column May also be the id, queue, partition key, priority, created_at or order_by
+    /// @param column May also be the id, queue, kind, partition key, priority, created_at or order_by
     ///   column, or be bound to a member.
     [[nodiscard]] constexpr Table header_column(std::string_view column) const {
         return with(detail::Role::header_column, column, true);

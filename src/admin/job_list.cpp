@@ -67,6 +67,7 @@ JobInfo read_job_info(
         job.last_error = job.errors.back().message;
     job.attempt = shown_attempt(view, job, row[3]);
     job.worker = as_text(row[8]);
+    job.kind = as_text(row[9]).value_or("");
     if (job.id && job.state == JobState::running) {
         const auto& running = tables.live().running;
         if (const auto found = running.find(*job.id); found != running.end())

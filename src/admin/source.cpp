@@ -18,10 +18,10 @@
 
 namespace rowq::detail::admin {
 
-Source::Source(Broker& broker, const Description& table, AdminOptions options)
+Source::Source(Broker& broker, TableSpec table, AdminOptions options)
     : database_(database_of(broker)),
       notifier_(notifier_of(broker)),
-      table_(table),
+      table_(std::move(table)),
       options_(std::move(options)) {}
 
 std::shared_ptr<db::Database> Source::database() const {
@@ -138,6 +138,7 @@ sql::Catalog checked_columns(db::Database& database, const TableSpec& table) {
 }
 
 TableSpec checked_table(const sql::Dialect& dialect, TableSpec table, const sql::Catalog& catalog) {
+    table.omit_missing_columns(catalog);
     // A subscription's custom fetch may take the payload from another table.
     if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();

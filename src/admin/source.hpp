@@ -34,7 +34,8 @@ struct Target {
 // What an Admin keeps between calls. Thread safe.
 class Source {
 public:
-    Source(Broker& broker, const Description& table, AdminOptions options);
+    Source(Broker& broker, TableSpec table, AdminOptions options);
+    Source(Broker& broker, const Description& table, AdminOptions options) : Source(broker, TableSpec(table), std::move(options)) {}
 
     // Throws `closed` if the broker is gone. Does not connect.
     [[nodiscard]] std::shared_ptr<db::Database> database() const;

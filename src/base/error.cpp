@@ -46,7 +46,7 @@ std::string_view to_string(ErrorCode code) noexcept {
         "lock_lost",        "batch_rolled_back",
         "transaction_escaped", "listen",
         "publish",          "header",
-        "no_route",         "closed"};
+        "no_route",         "closed", "not_found"};
     return names.at(static_cast<std::size_t>(code));
 }
 

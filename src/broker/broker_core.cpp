@@ -175,6 +175,21 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     queues_.emplace(added.table.name(), added.queue);
 }
 
+std::deque<consume::SubscriptionConfig> BrokerCore::subscriptions() {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(ErrorCode::closed, "the broker has started or stopped: make a new one");
+    return subscriptions_;
+}
+
+void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer) {
+    const std::lock_guard lock(mutex_);
+    close_inboxes();
+    queues_.clear();
+    subscriptions_ = {std::move(config)};
+    options_.observer = std::move(observer);
+}
+
 void BrokerCore::declare(TableSpec table, Schedule schedule) {
     const std::lock_guard lock(mutex_);
     if (state_ != State::starting)
@@ -185,14 +200,20 @@ void BrokerCore::declare(TableSpec table, Schedule schedule) {
 
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
 std::unique_ptr<consume::Consumer> BrokerCore::open(
-    const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+    consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
     consume::SharedPools& pools) try {
+    config.policies = {config.table, *config.options, config.handler, options_.middleware};
+    TableSpec claimed = config.table;
+    claimed.set_attempt_limits(config.policies.attempt_limits());
+    claimed.claim_kinds(config.policies.claimed_kinds());
+    if (config.only_job) claimed.claim_only(*config.only_job);
     auto opened = claim::open_queue(
         *database_, *options_.clock, sql::dialect_for(database_->kind()),
-        {.table = config.table,
+        {.table = std::move(claimed),
          .queue = config.queue,
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
+         .routes_kinds = !config.handler.kinds.empty(),
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
@@ -205,7 +226,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer, options_.middleware, *monitor_, *settler_, runtime_, threads_,
+            *options_.observer, *monitor_, *settler_, runtime_, threads_,
             idle_workers_, [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
         pools.get_or_create(config.options->worker_pool));
@@ -288,7 +309,7 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
     for (const auto& consumer : consumers) {
         if (options_.use_control_tables)
             by_table[consumer->config().table.name()].push_back(consumer.get());
-        if (!consumer->config().options->timeout) continue;
+        if (!consumer->config().policies.shortest_timeout()) continue;
         timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {
             return supervisor.check_timeouts(now);
         });

@@ -52,6 +52,12 @@ public:
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
+    // For Broker::run_job(). The first two are for the time before start(), consumers() for after.
+    [[nodiscard]] std::deque<consume::SubscriptionConfig> subscriptions();
+    void keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer);
+    [[nodiscard]] const broker::Consumers& consumers() const noexcept { return consumers_; }
+    [[nodiscard]] const EventFd& stop_requested() const noexcept { return stop_requested_; }
+
     // Resources that publishers share with the broker.
     [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
@@ -67,7 +73,7 @@ private:
     using State = Health::State;
 
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
-        const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+        consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
         consume::SharedPools& pools);
     void open_services(const broker::Consumers& consumers);
     void stop_services();

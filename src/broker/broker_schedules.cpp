@@ -36,7 +36,7 @@ void BrokerSchedules::open(
     for (const auto& [name, declared] : declared_) store(database, declared);
 
     // A broker that drains must run out of jobs, so it does not add any.
-    const auto drains = [](const auto& config) { return config.options->drain; };
+    const auto drains = [](const auto& config) { return config.options->drain || config.only_job; };
     if (!options.use_control_tables || std::ranges::any_of(subscriptions, drains)) return;
 
     std::set<std::string> tables;

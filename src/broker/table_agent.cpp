@@ -148,7 +148,8 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
         .undecodable = status.skipped,
         .unordered_keys = table.keyed() && !table.serializes_keys(),
         .fair = table.fair(),
-        .worker_pool = status.health.worker_pool};
+        .worker_pool = status.health.worker_pool,
+        .kinds = table.claimed_kinds()};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;

@@ -103,6 +103,7 @@ Planned plan_queue(
     db::Database& database, const sql::Dialect& dialect, const Request& request,
     const sql::Catalog& catalog) {
     TableSpec table = request.table;
+    table.omit_missing_columns(catalog);
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));
@@ -110,7 +111,6 @@ Planned plan_queue(
     if (request.options.unordered_keys) table.use_unordered_keys();
     // Ordered keys take turns anyway.
     if (request.options.fair && !table.fifo()) table.make_fair();
-    table.set_max_attempts(request.options.max_attempts.value_or(0));
     if (can_guard_leases(database, table)) table.guard_leases();
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);

@@ -33,7 +33,7 @@ Completer::Completer(
     OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
     ThreadPool& threads, Listener& listener)
     : queue_(queue),
-      options_(*config.options),
+      config_(config),
       effect_sources_(config.effects),
       claims_(claims),
       policy_(policy),
@@ -74,9 +74,9 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
 // With sync_settle, waits up to one lease for the commit. Otherwise waits up to 1 s after a last
 // attempt: if the next job crashed the process first, this finished job would be dead-lettered.
 void Completer::wait_for_commit(const Job& job) const {
-    if (options_.sync_settle)
+    if (config_.options->sync_settle)
         job.wait_until_settled(Time::clock::now() + queue_.lease);
-    else if (options_.max_attempts && job.attempt() >= *options_.max_attempts)
+    else if (config_.policies.of(job.content).is_last(job.attempt()))
         job.wait_until_settled(Time::clock::now() + std::chrono::seconds(1));
 }
 

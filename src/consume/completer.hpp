@@ -101,7 +101,7 @@ private:
     [[nodiscard]] Scheduler::Feedback report_failure(const Job& job, const Error& error) const;
 
     const claim::Queue& queue_;
-    const SubscriptionOptions& options_;
+    const SubscriptionConfig& config_;
     const claim::EffectSources& effect_sources_;
     claim::Claims& claims_;
     OutcomePolicy& policy_;

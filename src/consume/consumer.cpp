@@ -76,6 +76,8 @@ SchedulerConfig scheduler_config(
     const admission::Terms& terms) {
     const auto& options = *config.options;
     const ClaimStrategy strategy = queue.table.strategy();
+    const auto& limits = queue.table.attempt_limits();
+    const auto limit = limits.upper_bound(1); // a batch handler has at most one
     return {
         .workers = worker_count(options),
         .max_in_flight = options.max_in_flight,
@@ -88,15 +90,14 @@ SchedulerConfig scheduler_config(
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         // Otherwise a job that fails its batches would kill the heads of other groups.
         .unshared_attempt =
-            queue.table.fifo() && options.max_attempts > 1 ? options.max_attempts : std::nullopt,
+            queue.table.fifo() && limit != limits.end() ? std::optional(*limit) : std::nullopt,
         .drains = options.drain,
         .pulled = options.inbox != nullptr,
         .terms = terms,
         .poll_interval = options.poll_interval,
         .poison =
-            {.max_attempts = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
-                                 ? std::nullopt
-                                 : options.max_attempts,
+            {.attempt_limits = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
+                                 ? std::set<int>() : limits,
              .has_crash_marker = queue.table.has_crash_marker(),
              .window = 1min + 2 * queue.lease},
         .seed = std::random_device{}()};
@@ -122,9 +123,9 @@ Consumer::Consumer(
       claims_(claim::make_claims(
           {queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks()})),
       admission_(queue_, *claims_, context_.runtime, pool != nullptr, claim_callbacks().error),
-      delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
+      delivery_history_(queue_, !queue_.table.attempt_limits().empty(), reporter_),
       policy_(
-          queue_, *config.options, delivery_history_, supervisor_, reporter_,
+          queue_, config, delivery_history_, supervisor_, reporter_,
           shutdown_.get_token()),
       completer_(
           queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),

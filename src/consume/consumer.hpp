@@ -60,7 +60,6 @@ private:
 // What the consumers of one broker share.
 struct BrokerContext {
     Observer& observer;
-    const Executor::MiddlewareList& middleware;
     claim::DisconnectMonitor& monitor;
     claim::Settler& settler;
     const runtime::Runtime& runtime;
@@ -190,7 +189,7 @@ private:
     admission::Admission admission_;
     BatchWait batch_wait_{queue_, config_.options->batch_wait};
     QueueInspector inspector_{queue_, reporter_};
-    Executor executor_{config_.handler, context_.middleware, queue_, reporter_};
+    Executor executor_{config_.handler, config_.policies, queue_, reporter_};
     JobSupervisor supervisor_{config_, queue_, reporter_, [this] { return started_jobs(); }};
     DeliveryHistory delivery_history_;
     OutcomePolicy policy_;

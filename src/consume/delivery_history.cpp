@@ -1,6 +1,6 @@
 #include "consume/delivery_history.hpp"
 
-#include "consume/retry_policy.hpp"
+#include "consume/job_policy.hpp"
 #include "db/pool.hpp"
 
 #include <fmt/format.h>

@@ -56,10 +56,11 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
     std::exception_ptr error;
     std::optional<MiddlewareResult> wrapped;
     try {
-        if (middleware_.empty())
-            call_handler(runnable);
+        const auto& policy = policies_.of(runnable.front()->job->content);
+        if (policy.middleware.empty())
+            call_handler(policy, runnable);
         else
-            wrapped = call_middleware(runnable);
+            wrapped = call_middleware(policy, runnable);
     } catch (...) {
         error = std::current_exception();
     }
@@ -81,20 +82,20 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
     return std::chrono::steady_clock::now() - start;
 }
 
-Executor::MiddlewareResult Executor::call_middleware(std::span<Execution* const> executions) const {
+Executor::MiddlewareResult Executor::call_middleware(const JobPolicy& policy, std::span<Execution* const> executions) const {
     HandleCall call{queue_.table.name(), queue_.subscription()};
     for (const auto* execution : executions) {
         const auto& job = execution->job->content;
-        call.jobs.push_back({job.id, job.attempt, job.queue, job.headers});
+        call.jobs.push_back({job.id, job.attempt, job.queue, job.headers, {}, job.kind});
     }
     const auto check_jobs = [&] {
         if (call.jobs.size() == executions.size()) return;
         throw Error(ErrorCode::invalid_config, "middleware must not add or remove jobs");
     };
     std::exception_ptr absorbed;
-    handle_through(middleware_, call, [&] {
+    handle_through(policy.middleware, call, [&] {
         try {
-            call_handler(executions);
+            call_handler(policy, executions);
         } catch (...) {
             absorbed = std::current_exception();
             throw;
@@ -109,10 +110,10 @@ Executor::MiddlewareResult Executor::call_middleware(std::span<Execution* const>
     return {std::move(call.jobs), absorbed};
 }
 
-void Executor::call_handler(std::span<Execution* const> executions) const {
+void Executor::call_handler(const JobPolicy& policy, std::span<Execution* const> executions) const {
     if (handler_.call_batch) return call_batch(executions);
     Execution& execution = *executions.front();
-    if (const auto outcome = handler_.call(execution.delivery))
+    if (const auto outcome = policy.call(execution.delivery))
         execution.decision = Decision{outcome};
 }
 

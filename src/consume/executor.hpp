@@ -2,6 +2,7 @@
 #pragma once
 
 #include "consume/job.hpp"
+#include "consume/job_policy.hpp"
 #include "consume/reporter.hpp"
 
 #include <rowq/delivery.hpp>
@@ -29,12 +30,10 @@ struct Execution {
 // Runs the middleware and the handler on one job or one batch and records each outcome or exception. Thread safe.
 class Executor {
 public:
-    using MiddlewareList = std::vector<std::shared_ptr<Middleware>>;
-
     Executor(
-        const Handler& handler, const MiddlewareList& middleware, const claim::Queue& queue,
+        const Handler& handler, const JobPolicies& policies, const claim::Queue& queue,
         const Reporter& reporter)
-        : handler_(handler), middleware_(middleware), queue_(queue), reporter_(reporter) {}
+        : handler_(handler), policies_(policies), queue_(queue), reporter_(reporter) {}
 
     // Calls the handler once with the jobs that have no decision yet. Returns how long it took, or
     // nothing if there was no such job.
@@ -47,13 +46,13 @@ private:
         std::exception_ptr absorbed; // the handler's exception, if it threw one
     };
 
-    [[nodiscard]] MiddlewareResult call_middleware(std::span<Execution* const> executions) const;
-    void call_handler(std::span<Execution* const> executions) const;
+    [[nodiscard]] MiddlewareResult call_middleware(const JobPolicy& policy, std::span<Execution* const> executions) const;
+    void call_handler(const JobPolicy& policy, std::span<Execution* const> executions) const;
     void call_batch(std::span<Execution* const> executions) const;
 
     db::OwningProcess process_;
     const Handler& handler_;
-    const MiddlewareList& middleware_;
+    const JobPolicies& policies_;
     const claim::Queue& queue_;
     const Reporter& reporter_;
 };

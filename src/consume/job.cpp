@@ -31,6 +31,7 @@ std::size_t fingerprint_of(const Content& content) {
     mix(hash(content.stamp));
     mix(hash(content.headers));
     mix(hash(content.queue));
+    mix(hash(content.kind));
     mix(hash(content.partition_key));
     for (const auto& value : content.row) mix(std::visit(hash, value));
     return result;

@@ -81,27 +81,29 @@ std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) 
             control::ending_of(*effect), std::move(removals)})};
 }
 
-// A job that starts after this call cannot time out before `now + timeout`.
+// A job that starts after this call cannot time out before the shortest timeout has passed.
 JobSupervisor::Time JobSupervisor::check_timeouts(Time now) const {
-    if (!options_.timeout) return Time::max();
-    Time next = now + *options_.timeout;
+    const auto shortest = config_.policies.shortest_timeout();
+    if (!shortest) return Time::max();
+    Time next = now + *shortest;
     for (const auto& started : started_jobs_()) {
         Job& job = as_job(started);
-        if (!job.ran()) continue;
-        const Time timeout_at = job.started_at() + *options_.timeout;
-        const Time stuck_at = timeout_at + options_.stuck_after;
+        const auto& policy = config_.policies.of(job.content);
+        if (!job.ran() || !policy.timeout) continue;
+        const Time timeout_at = job.started_at() + *policy.timeout;
+        const Time stuck_at = timeout_at + policy.stuck_after;
         if (now < stuck_at) next = std::min(next, now < timeout_at ? timeout_at : stuck_at);
         if (now >= timeout_at && job.interrupt(Job::Interruption::timed_out)) {
             const auto text = fmt::format(
                 "job {} timed out after {} ms, and its handler was asked to stop",
-                rowq::to_string(job.id()), options_.timeout->count());
+                rowq::to_string(job.id()), policy.timeout->count());
             reporter_.report({.kind = Event::Kind::timed_out, .text = text}, &job);
         }
         if (now >= stuck_at && job.interrupt(Job::Interruption::stuck)) {
             const auto text = fmt::format(
                 "job {} is stuck: it still has no outcome {} ms after its timeout; make the "
                 "handler check Delivery::stop_token(), and restart this process to free the job",
-                rowq::to_string(job.id()), options_.stuck_after.count());
+                rowq::to_string(job.id()), policy.stuck_after.count());
             reporter_.report({.kind = Event::Kind::stuck, .text = text}, &job);
         }
     }

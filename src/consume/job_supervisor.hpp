@@ -50,7 +50,6 @@ public:
 
 private:
     const SubscriptionConfig& config_;
-    const SubscriptionOptions& options_ = *config_.options;
     const claim::Queue& queue_;
     const Reporter& reporter_;
     std::function<JobList()> started_jobs_;

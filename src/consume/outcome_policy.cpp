@@ -2,7 +2,7 @@
 
 #include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
-#include "consume/retry_policy.hpp"
+#include "consume/job_policy.hpp"
 #include "query/bind.hpp"
 
 #include <fmt/format.h>
@@ -54,6 +54,7 @@ public:
         content.id = job.id();
         content.attempt = job.attempt();
         content.queue = job.content.queue;
+        content.kind = job.content.kind;
         content.partition_key = job.partition_key();
         content.headers = job.content.headers;
     }
@@ -73,11 +74,12 @@ private:
 } // namespace
 
 OutcomePolicy::OutcomePolicy(
-    const claim::Queue& queue, const SubscriptionOptions& options,
+    const claim::Queue& queue, const SubscriptionConfig& config,
     DeliveryHistory& delivery_history, const JobSupervisor& supervisor, const Reporter& reporter,
     std::stop_token shutdown)
     : queue_(queue),
-      options_(options),
+      options_(*config.options),
+      policies_(config.policies),
       delivery_history_(delivery_history),
       supervisor_(supervisor),
       reporter_(reporter),
@@ -98,6 +100,10 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
+    if (!policies_.has_handler_for(job.content)) { // its kind changed during the claim
+        delivery_history_.delay(job, std::chrono::seconds(1));
+        return Decision{};
+    }
     delivery_history_.assign_attempt(job);
     if (const auto pending = delivery_history_.take_pending_outcome(job)) {
         job.override_attempt(pending->attempt);
@@ -116,7 +122,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
         return decision;
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
-    if (options_.max_attempts && attempt > *options_.max_attempts)
+    if (has_no_attempt_left(job, attempt))
         return not_run(
             with_failure(
                 {dead_letter()}, job, attempt - 1,
@@ -124,13 +130,22 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
             "the job was not run, because max_attempts is used up; crashes also use attempts");
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
-        const auto outcome = after_failure(options_, job.attempt(), random_jitter());
+        const auto outcome = policies_.of(job.content).after_failure(job.attempt(), random_jitter());
         return not_run(
             without_running(job, outcome), "the database rejected the job's last settlement, "
                                            "so the job was postponed without being run");
     }
     if (attempt > job.attempt()) job.override_attempt(attempt);
     return std::nullopt;
+}
+
+// A job may be far beyond the default limit because other workers have none. It then gets one more
+// attempt, unless the last one seems to have crashed.
+bool OutcomePolicy::has_no_attempt_left(const Job& job, int attempt) const {
+    const auto& policy = policies_.of(job.content);
+    if (!policy.max_attempts || attempt <= *policy.max_attempts) return false;
+    return !policy.has_default_limit || attempt - 1 == policy.max_attempts ||
+           job.lease_expired() || attempt > job.attempt();
 }
 
 // The next holder of a job looks for requests if the row shows an earlier attempt. A job that ran
@@ -254,7 +269,7 @@ Decision OutcomePolicy::after_outcome(
         return {retry(), Reason::no_dead_letter};
     }
     const bool asked_for_retry = is_retry(outcome);
-    outcome = capped(outcome, options_, job.attempt());
+    outcome = policies_.of(job.content).capped(outcome, job.attempt());
     if (has_delay(outcome) && !queue_.table.has(Role::due_at) &&
         !warned_no_due_at_.exchange(true))
         reporter_.warn("the table has no due_at column, so only this process delays retries; "
@@ -316,7 +331,7 @@ Decision OutcomePolicy::after_handler_failure(
     std::optional<std::runtime_error> timeout;
     if (job.timed_out())
         timeout.emplace(fmt::format(
-            "timed out after {} ms: {}", options_.timeout.value().count(), thrown.what()));
+            "timed out after {} ms: {}", policies_.of(job.content).timeout.value().count(), thrown.what()));
     const std::exception& error = timeout ? *timeout : thrown;
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
@@ -330,9 +345,10 @@ Decision OutcomePolicy::after_handler_failure(
 }
 
 Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& error) const {
+    const auto& policy = policies_.of(job.content);
     try {
-        if (options_.on_failure)
-            return options_.on_failure(
+        if (policy.on_failure)
+            return policy.on_failure(
                 error, Access::make<Delivery>(std::make_shared<DeliveryView>(job)));
     } catch (const std::exception& second) {
         reporter_.warn(
@@ -340,18 +356,19 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
     } catch (...) {
         reporter_.warn("on_failure() threw, so the default retry policy applies", &job);
     }
-    return after_failure(options_, job.attempt(), random_jitter());
+    return policy.after_failure(job.attempt(), random_jitter());
 }
 
 Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
     using namespace std::chrono_literals;
+    const auto& policy = policies_.of(job.content);
     Decision decision;
     if (const auto outcome =
-            decode_error_outcome(queue_.table, options_, job.attempt(), random_jitter()))
+            decode_error_outcome(queue_.table, options_, policy.after_failure(job.attempt(), random_jitter())))
         decision = after_outcome(job, without_commit(job, *outcome), false, &error);
     else
         delivery_history_.skip(
-            job, std::clamp<std::chrono::milliseconds>(options_.max_backoff, 1s, 24h));
+            job, std::clamp<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(policy.backoff.max), 1s, 24h));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},
         &job);

@@ -19,7 +19,7 @@ namespace rowq::detail::consume {
 class OutcomePolicy {
 public:
     OutcomePolicy(
-        const claim::Queue& queue, const SubscriptionOptions& options,
+        const claim::Queue& queue, const SubscriptionConfig& config,
         DeliveryHistory& delivery_history, const JobSupervisor& supervisor,
         const Reporter& reporter, std::stop_token shutdown);
 
@@ -42,6 +42,7 @@ public:
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
 
 private:
+    [[nodiscard]] bool has_no_attempt_left(const Job& job, int attempt) const;
     [[nodiscard]] bool is_interrupted(const Job& job) const;
     [[nodiscard]] Decision after_return(const Job& job, Outcome outcome, bool interrupted);
     [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);
@@ -58,6 +59,7 @@ private:
 
     const claim::Queue& queue_;
     const SubscriptionOptions& options_;
+    const JobPolicies& policies_;
     DeliveryHistory& delivery_history_;
     const JobSupervisor& supervisor_;
     const Reporter& reporter_;

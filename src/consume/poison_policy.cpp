@@ -7,13 +7,14 @@ namespace rowq::detail::consume {
 // Prefetching needs a spare attempt, which a crash may use up. If crashes leave no expired lease as
 // evidence, it needs two: claiming a suspected poison job only to release it risks another.
 bool PoisonPolicy::allows_prefetch() const noexcept {
-    return !config_.max_attempts || *config_.max_attempts >= (config_.has_crash_marker ? 2 : 3);
+    const auto& limits = config_.attempt_limits;
+    return limits.empty() || *limits.begin() >= (config_.has_crash_marker ? 2 : 3);
 }
 
 std::optional<int> PoisonPolicy::suspect_threshold(Time now) const noexcept {
-    const int cap = config_.max_attempts.value_or(1);
-    if (cap == 1) return std::nullopt;
-    const int second_to_last = std::max(2, cap - 1);
+    const auto cap = config_.attempt_limits.upper_bound(1);
+    if (cap == config_.attempt_limits.end()) return std::nullopt;
+    const int second_to_last = std::max(2, *cap - 1);
     if (!config_.has_crash_marker)
         return now < deadline_ ? std::optional(second_to_last) : std::nullopt;
     // After isolation times out, treat no job as a poison suspect for the next `config_.window`.

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 
 namespace rowq::detail::consume {
 
@@ -18,24 +19,27 @@ namespace rowq::detail::consume {
 // locks and FIFO groups leave no such marker. There a suspect is a retry on one of its last two
 // attempts, and only during the first `window` after startup, when a crashed process has restarted.
 //
+// Claims choose jobs without regard to their kinds, so the limits of all kinds apply to each job.
+//
 // Does no I/O. Not thread safe.
 class PoisonPolicy {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
     struct Config {
-        std::optional<int> max_attempts = {}; // empty: no cap, or claims do not count attempts
+        // The max_attempts of each kind. Empty: there is none, or claims do not count attempts.
+        std::set<int> attempt_limits = {};
         bool has_crash_marker = false;
         // The longest period during which suspected poison jobs run alone, holding up the others.
         std::chrono::milliseconds window{120'000};
     };
 
-    PoisonPolicy(Config config, Time start) noexcept
+    PoisonPolicy(const Config& config, Time start)
         : config_(config), deadline_(start + config.window) {}
 
     [[nodiscard]] bool allows_prefetch() const noexcept;
     [[nodiscard]] bool is_last_attempt(int attempt) const noexcept {
-        return attempt == config_.max_attempts;
+        return config_.attempt_limits.contains(attempt);
     }
 
     // The attempt number from which a job claimed now may be a poison suspect. Empty: none may be.

@@ -16,8 +16,9 @@ namespace rowq::detail::consume {
 void QueueInspector::inspect(const claim::Scope& scope) {
     if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(scope));
     const Time now = Time::clock::now();
-    if (!queue_.plan.inspection.dead_heads || now < next_head_check_.load()) return;
-    next_head_check_ = now + std::chrono::seconds(10);
+    if (now < next_check_.load()) return;
+    next_check_ = now + std::chrono::seconds(10);
+    report_unknown_kinds(queue_.inputs(scope));
     report_dead_heads(queue_.inputs(scope));
 }
 
@@ -29,6 +30,7 @@ bool QueueInspector::is_drained(const claim::Scope& scope) {
     if (unfinished.rows() > 0) return false;
     report_dead_heads(inputs);
     inputs.now = std::chrono::sys_days{std::chrono::year{9999} / 12 / 31};
+    report_unknown_kinds(inputs);
     report_invalid_ids(inputs);
     return true;
 }
@@ -51,6 +53,24 @@ void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
     if (!rowids.empty()) text += fmt::format("; such as rowid {}", fmt::join(rowids, ", "));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .count = static_cast<std::size_t>(count), .text = text});
+}
+
+void QueueInspector::report_unknown_kinds(const query::Inputs& inputs) {
+    constexpr std::size_t max_reported = 100, max_length = 200;
+    const auto& statement = queue_.plan.inspection.unknown_kinds;
+    if (!statement || queue_.table.only_job()) return;
+    const auto found = claim::retry_on_schema_change(
+        queue_, [&] { return query::fetch(queue_.database, *statement, inputs); });
+    for (const auto& value : found.values) {
+        const auto kind = on_one_line(shortened(as_text(value).value_or(""), max_length));
+        std::unique_lock lock(mutex_);
+        if (reported_kinds_.size() == max_reported || !reported_kinds_.insert(kind).second) continue;
+        lock.unlock();
+        reporter_.warn(fmt::format(
+            "this worker has no handler for jobs {}, so they wait for one that has; if the kind "
+            "was renamed, add an alias",
+            kind.empty() ? "without a kind" : "of the kind \"" + kind + "\""));
+    }
 }
 
 void QueueInspector::job_died(const Content& job) noexcept try {

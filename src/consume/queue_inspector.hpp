@@ -13,7 +13,7 @@
 namespace rowq::detail::consume {
 
 // Reports each finding once. SQLite can store ids that identify no row, and claims leave such rows
-// out. In strict order, a dead job blocks its FIFO group.
+// out. In strict order, a dead job blocks its FIFO group. A kind may have no handler here.
 //
 // Thread safe; never call it with a lock held. The queries throw what the database throws.
 class QueueInspector {
@@ -21,10 +21,10 @@ public:
     QueueInspector(const claim::Queue& queue, const Reporter& reporter) noexcept
         : queue_(queue), reporter_(reporter) {}
 
-    // Looks for due rows with invalid ids, and at most every ten seconds for blocked groups.
+    // Looks for due rows with invalid ids, and at most every ten seconds for the others.
     void inspect(const claim::Scope& scope);
     // Whether no job is unfinished, counting delayed jobs and jobs in flight elsewhere. If so, reports
-    // all rows that remain for one of the two reasons.
+    // all rows that remain for one of these reasons.
     [[nodiscard]] bool is_drained(const claim::Scope& scope);
 
     // Call when this subscription has committed the outcome dead_letter().
@@ -34,14 +34,16 @@ private:
     using Time = std::chrono::steady_clock::time_point;
 
     void report_invalid_ids(const query::Inputs& inputs);
+    void report_unknown_kinds(const query::Inputs& inputs);
     void report_dead_heads(const query::Inputs& inputs);
     void warn_blocked(const Id& head, const std::string& group) const;
 
     const claim::Queue& queue_;
     const Reporter& reporter_;
     std::atomic<std::int64_t> invalid_ids_reported_ = 0;
-    std::atomic<Time> next_head_check_ = Time::min();
-    std::mutex mutex_; // guards reported_heads_
+    std::atomic<Time> next_check_ = Time::min();
+    std::mutex mutex_; // guards all that follows
+    std::set<std::string> reported_kinds_;
     std::set<Id> reported_heads_;
 };
 

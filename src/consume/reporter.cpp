@@ -1,6 +1,6 @@
 #include "consume/reporter.hpp"
 
-#include "consume/retry_policy.hpp"
+#include "consume/job_policy.hpp"
 
 #include <fmt/format.h>
 
@@ -11,6 +11,7 @@ void Reporter::report(Event event, const Job* job) const {
     event.subscription = queue_.subscription();
     if (job != nullptr) {
         event.job_id = &job->id();
+        event.job_kind = job->content.kind;
         event.attempt = job->attempt();
     }
     if (job != nullptr && job->ran()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/settle/effects.hpp"
+#include "consume/job_policy.hpp"
 #include "table/description.hpp"
 
 #include <rowq/detail/handler.hpp>
@@ -19,6 +20,8 @@ struct SubscriptionConfig {
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
     claim::EffectSources effects = {};
+    JobPolicies policies = {}; // set by start()
+    std::optional<Id> only_job = {}; // see Broker::run_job()
 
     // How messages refer to the subscription.
     [[nodiscard]] const std::string& name() const noexcept {

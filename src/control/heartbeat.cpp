@@ -65,6 +65,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
+    put("kinds", one.kinds);
     put("error", one.error);
     for (const auto& id : one.undecodable) object["undecodable"].push_back(id_to_json(id));
     for (const auto& job : one.running) {
@@ -96,6 +97,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("fair", one.fair);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
+    get("kinds", one.kinds);
     get("error", one.error);
     for (const auto& id : array_member(object, "undecodable"))
         one.undecodable.push_back(id_from_json(id));

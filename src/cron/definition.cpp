@@ -122,6 +122,8 @@ bool read_definition_field(
         value.get_to(schedule.time_zone);
     else if (key == "queue")
         value.get_to(schedule.queue);
+    else if (key == "kind")
+        value.get_to(schedule.kind);
     else if (key == "headers")
         value.get_to(schedule.headers);
     else if (key == "partition_key")
@@ -168,9 +170,9 @@ void check_schedule(const Schedule& schedule) {
         "the jobs for all missed runs would overlap: allow overlap, or choose another policy for "
         "missed runs");
     require_of_schedule(
-        is_text_id(schedule.queue) && is_text_id(schedule.partition_key.value_or("")) &&
+        is_text_id(schedule.queue) && is_text_id(schedule.kind) && is_text_id(schedule.partition_key.value_or("")) &&
             is_all_text(schedule.headers) && is_all_text(schedule.columns),
-        "a schedule's queue, headers, partition key and columns must be UTF-8 without zero bytes");
+        "a schedule's queue, kind, headers, partition key and columns must be UTF-8 without zero bytes");
     require_of_schedule(
         !schedule.headers.contains(schedule_header) &&
             !schedule.headers.contains(scheduled_at_header),
@@ -188,6 +190,7 @@ std::string encode_definition(const Schedule& schedule) {
         {"max_missed", schedule.max_missed},
         {"overlap", to_string(schedule.overlap)}};
     if (!schedule.cron.empty()) object["cron"] = schedule.cron;
+    if (!schedule.kind.empty()) object["kind"] = schedule.kind;
     if (schedule.every) object["every_ms"] = schedule.every->count();
     if (schedule.priority) object["priority"] = *schedule.priority;
     if (!schedule.headers.empty()) object["headers"] = schedule.headers;

@@ -43,6 +43,7 @@ ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOpt
         throw Error(
             ErrorCode::schema,
             "schedules need a table with a payload column, and a description that names it");
+    table_.omit_missing_columns(catalog_);
     claim::apply_time_precision(dialect_, catalog_, table_);
 }
 
@@ -56,6 +57,7 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     reject_if(
         !table_.has(Role::queue) && !schedule.queue.empty(),
         "the table's description has no queue column: leave the queue out");
+    reject_if(!schedule.kind.empty() && !table_.has(Role::kind), preflight::missing_kind_column(dialect_, table_));
     reject_if(
         schedule.priority && !table_.has(Role::priority),
         "the table's description has no priority column: leave the priority out");
@@ -169,6 +171,7 @@ PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run)
         options.columns.emplace("headers", join_json_object(headers));
     else if (!headers.empty())
         options.headers = join_json_object(headers);
+    if (!schedule.kind.empty()) options.kind = schedule.kind;
     if (schedule.partition_key) options.partition_key = *schedule.partition_key;
     for (const auto& [name, value] : schedule.columns) options.columns.emplace(name, value);
     return options;

@@ -3,6 +3,7 @@
 
 #include "preflight/role_checks.hpp"
 #include "preflight/rules.hpp"
+#include "sql/create_table.hpp"
 #include "sql/buckets.hpp"
 
 #include <fmt/format.h>
@@ -63,16 +64,7 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (options.batch_wait < 0ms || options.batch_wait > 24h)
         reject("batch_wait must be between 0 ms and 24 h");
     if (options.poll_interval < 1ms) reject("the poll interval must be at least 1 ms");
-    constexpr std::chrono::hours year{24 * 365};
-    if (options.timeout && (*options.timeout < 1ms || *options.timeout > year))
-        reject("the timeout must be between 1 ms and 1 year");
-    if (options.stuck_after < 0ms || options.stuck_after > year)
-        reject("the timeout's stuck_after must be between 0 ms and 1 year");
-    if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
-        reject("the initial backoff must be between 0 ms and the maximum backoff");
     if (request.lease < 1s) reject("the lease must be at least 1 s");
-    if (options.max_attempts && *options.max_attempts < 1)
-        reject("max_attempts must be at least 1");
     if (!options.dead_letter.empty() &&
         options.dead_letter == (table.has(Role::queue) ? request.queue : table.name()))
         reject("the dead letter destination is the queue itself", "choose another queue or table");
@@ -107,6 +99,11 @@ Findings check_server(const Request& request, const db::Server& server) {
     return findings;
 }
 
+std::string missing_kind_column(const sql::Dialect& dialect, const TableSpec& table) {
+    return "the table has no kind column: describe one, or add it to a table of \"rowq init\" with " +
+           sql::add_kind_column_ddl(dialect, table.name());
+}
+
 Findings check_columns(
     const Request& request, const sql::Dialect& dialect, const sql::Catalog& catalog) {
     Findings findings = check_bucket_columns(request.table, catalog);
@@ -115,15 +112,19 @@ Findings check_columns(
         const auto message = fmt::format("the table has no column \"{}\" for {}", name, purpose);
         findings.push_back({ErrorCode::schema, message, "add it, or correct the description"});
     };
-    for (const auto& column : request.table.columns())
-        require(column.name, fmt::format("the role {}", column.role_name()));
+    for (const auto& column : request.table.columns()) {
+        if (!column.may_be_missing) require(column.name, fmt::format("the role {}", column.role_name()));
+    }
+    const auto* kind = request.table.find(Role::kind);
+    if (request.routes_kinds && (kind == nullptr || (kind->may_be_missing && catalog.find(kind->name) == nullptr)))
+        findings.push_back({ErrorCode::schema, missing_kind_column(dialect, request.table)});
     for (const auto& part : request.table.lock_key()) {
         if (part.is_column) require(part.text, "the lock key");
     }
     for (const auto& problem : dialect.type_problems(request.table, catalog))
         findings.push_back({ErrorCode::schema, problem});
     for (auto& finding :
-         check_role_options(request.table, catalog, request.options.max_attempts.value_or(0)))
+         check_role_options(request.table, catalog))
         findings.push_back(std::move(finding));
     if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
     if (!request.options.ordered_by_key) return findings;

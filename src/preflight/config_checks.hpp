@@ -17,6 +17,7 @@ struct Request {
     const std::string& queue;
     bool writes = false;  // the handler writes in the job's transaction
     bool batches = false; // the handler takes batches
+    bool routes_kinds = false; // it has a handler for each kind
     const SubscriptionOptions& options;
     std::chrono::milliseconds lease; // the subscription's setting, or the broker's default
 };
@@ -27,6 +28,9 @@ struct Request {
 
 // The same, if it names a table instead of a queue.
 [[nodiscard]] std::string dead_letter_table(const Request& request);
+
+// The message, with its hint, for the use of kinds on a table without them.
+[[nodiscard]] std::string missing_kind_column(const sql::Dialect& dialect, const TableSpec& table);
 
 // Checks that the options are valid and fit the table description and the kind of database.
 [[nodiscard]] Findings check_options(const Request& request, db::Kind kind);

@@ -73,7 +73,7 @@ bool order_has_many_ties(const TableSpec& table, const sql::Catalog& catalog) {
 }
 
 void check_attempt(
-    const TableSpec& table, const sql::CatalogColumn& column, int max_attempts, Findings& findings) {
+    const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
     if (table.first_attempt() == 1 &&
         (column.default_value == "0" || column.default_value == "'0'"))
         findings.push_back(
@@ -84,6 +84,7 @@ void check_attempt(
              fmt::format(
                  "describe it as attempt = {{ column = \"{0}\", from = 0 }} in TOML, or .attempt(\"{0}\", rowq::from_zero) in C++",
                  column.name)});
+    const int max_attempts = table.attempt_limits().empty() ? 0 : *table.attempt_limits().rbegin();
     const int limit = sql::max_counter(column) - table.first_attempt();
     if (max_attempts > limit && sql::max_counter(column) < INT32_MAX)
         findings.push_back(
@@ -169,13 +170,13 @@ void check_epoch_unit(
 
 } // namespace
 
-Findings check_role_options(const TableSpec& table, const sql::Catalog& catalog, int max_attempts) {
+Findings check_role_options(const TableSpec& table, const sql::Catalog& catalog) {
     Findings findings;
     for (const auto& described : table.columns()) {
         const auto* column = catalog.find(described.name);
         if (column == nullptr) continue;
         if (described.role == Role::status) check_status(table, *column, findings);
-        if (described.role == Role::attempt) check_attempt(table, *column, max_attempts, findings);
+        if (described.role == Role::attempt) check_attempt(table, *column, findings);
         if (is_time(described.role)) check_time_format(described, *column, findings);
     }
     if (!table.has(Role::unique_slot) && catalog.find("unique_slot") != nullptr)
@@ -205,7 +206,7 @@ Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
                  "jobs with the same second in column \"{}\" are ordered by their id, which may differ from the order of insertion",
                  table.column(table.order_role())),
              "set order_by to a sequence column, or use ascending ids", Severity::warning});
-    if (table.max_attempts() > 0 && !table.has(Role::attempt))
+    if (!table.attempt_limits().empty() && !table.has(Role::attempt))
         findings.push_back(
             {ErrorCode::invalid_config,
              "the table has no attempt column, so each process counts max_attempts in memory, "

@@ -10,7 +10,7 @@ namespace rowq::detail::preflight {
 
 // Returns an error for each status value, time format or attempt limit that its column cannot store.
 [[nodiscard]] Findings check_role_options(
-    const TableSpec& table, const sql::Catalog& catalog, int max_attempts);
+    const TableSpec& table, const sql::Catalog& catalog);
 
 // Returns warnings about a description that works, but probably not as intended.
 [[nodiscard]] Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog);

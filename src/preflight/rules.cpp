@@ -70,7 +70,7 @@ constexpr Feature receiver{"a receiver", [](auto& r) { return r.options.inbox !=
 constexpr Feature workers{
     "workers", [](auto& r) { return r.options.workers != 1 || r.options.worker_pool; }};
 
-constexpr Feature attempts{"max_attempts", [](auto& r) { return r.options.max_attempts > 0; }};
+constexpr Feature attempts{"max_attempts", [](auto& r) { return !r.table.attempt_limits().empty(); }};
 constexpr Feature moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
 constexpr Feature dead_table{"a dead-letter table", [](auto& r) {
                                  return moves_dead.is_used_by(r) && !queues.is_used_by(r);

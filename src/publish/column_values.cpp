@@ -24,6 +24,7 @@ namespace {
 std::string_view instead_of_setting(Role role) {
     switch (role) {
     case Role::id:
+    case Role::kind:
     case Role::partition_key:
     case Role::created_at:
     case Role::order_by:
@@ -58,6 +59,9 @@ ColumnValues::ColumnValues(
         check_settable(name);
         set(name, value);
     }
+    if (options.kind && !is_text_id(*options.kind))
+        throw Error(ErrorCode::invalid_config, "a kind must be UTF-8 text without zero bytes");
+    if (options.kind) set(table.column(Role::kind), *options.kind);
     if (id_ && jobs > 1)
         reject_value(table.column(Role::id), "several jobs would have the same id");
     if (shape_.columns.empty()) return;

@@ -6,6 +6,7 @@
 #include "db/fork.hpp"
 #include "db/handler_transaction.hpp"
 #include "notify/notifier.hpp"
+#include "preflight/config_checks.hpp"
 #include "publish/unique_push.hpp"
 
 #include <rowq/publisher.hpp>
@@ -31,6 +32,7 @@ PushOptions merged_options(PushOptions own, const PushOptions& common) {
         own.due_at = common.due_at;
     }
     if (!own.priority) own.priority = common.priority;
+    if (!own.kind) own.kind = common.kind;
     if (!own.partition_key) own.partition_key = common.partition_key;
     if (own.trace.traceparent.empty()) own.trace = common.trace;
     own.columns.insert(common.columns.begin(), common.columns.end());
@@ -105,6 +107,8 @@ Inserts::Settings PublisherCore::State::check(
     require_column(options.priority.has_value(), Role::priority);
     require_column(options.headers && !table.has(Role::header_column), Role::headers);
     require_column(options.partition_key.has_value(), Role::partition_key);
+    if (options.kind && !table.has(Role::kind))
+        reject(preflight::missing_kind_column(sql::dialect_for(open()->kind()), table));
     if (options.partition_key && row_mode)
         reject("in row mode, set the partition key in the row's member, not in the push options");
     if (options.delay && options.due_at)

@@ -147,6 +147,7 @@ void read_output(
         break;
     case sql::Output::key: row.key = as_text(value).value_or(""); break;
     case sql::Output::queue: row.content.queue = as_text(value).value_or(""); break;
+    case sql::Output::kind: row.content.kind = as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
     case sql::Output::bucket:
         row.content.bucket = static_cast<Bucket>(as_integer(value).value_or(0));

@@ -173,6 +173,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::bucket:
     case Role::unique_key:
     case Role::unique_slot:
+    case Role::kind:
     case Role::header_column:
     case Role::data: return {};
     }

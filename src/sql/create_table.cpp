@@ -27,6 +27,7 @@ std::string create_with_columns(
                 types.id_columns;
     const auto add = [&](const std::string& column) { text += ",\n    " + column; };
     add("queue " + types.name + " NOT NULL DEFAULT 'default'");
+    add("kind " + types.name);
     add("priority " + types.integer + " NOT NULL DEFAULT 0");
     add("retry_after " + types.time + " NOT NULL DEFAULT " + types.now);
     add("attempt " + types.integer + " NOT NULL DEFAULT 1");
@@ -69,7 +70,7 @@ InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     options.distributed = options.distributed && options.bucket;
     options.unique_keys = catalog.find("unique_slot") != nullptr;
     options.omitted_roles.clear();
-    for (const Role role : {Role::failed_at, Role::errors, Role::created_at}) {
+    for (const Role role : {Role::failed_at, Role::errors, Role::created_at, Role::kind}) {
         if (catalog.find(to_string(role)) == nullptr) options.omitted_roles.push_back(role);
     }
     return options;
@@ -98,7 +99,10 @@ Description init_description(const InitOptions& options) {
     if (options.strategy == ClaimStrategy::advisory)
         table = table.lock_key(options.lock_key.empty() ? "{id}" : options.lock_key);
     if (options.fifo_order) table = table.fifo(*options.fifo_order);
-    return Access::description(table);
+    if (!has(Role::kind)) return Access::description(table);
+    auto description = Access::description(table.kind("kind"));
+    description.columns.at(description.count - 1).may_be_missing = true;
+    return description;
 }
 
 // Without partial indexes, those for reading all FIFO groups differ from those for reading one, but
@@ -160,6 +164,11 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
         {"id INTEGER PRIMARY KEY AUTOINCREMENT", "TEXT", "INTEGER", "TEXT",
          "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))", "TEXT", "'{}'", "TEXT"});
     return with_init_indexes(text + "\n)", dialect, indexed_init_table(dialect, options));
+}
+
+// A nullable column without a default changes only the catalog, so this is quick on any table.
+std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table) {
+    return "ALTER TABLE " + dialect.quote_table(table) + " ADD COLUMN kind varchar(255)";
 }
 
 std::string drop_table_ddl(db::Kind kind, std::string_view table) {

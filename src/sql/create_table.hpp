@@ -36,4 +36,7 @@ namespace rowq::detail::sql {
 // PostgreSQL: selects the publications that send the table's changes to logical replicas.
 [[nodiscard]] std::string select_publications_of(std::string_view table);
 
+// For a standard table from before kinds existed.
+[[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
+
 } // namespace rowq::detail::sql

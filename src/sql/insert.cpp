@@ -33,6 +33,7 @@ std::optional<Parameter> written(
     case Role::partition_key: return given(shape.partition_key, Parameter::partition_key);
     case Role::status: return Parameter::status;
     case Role::created_at: return given(false, Parameter::now);
+    case Role::kind: // one of shape.columns, if the push names it
     case Role::bucket:
     case Role::unique_key:
     case Role::unique_slot:

@@ -80,7 +80,8 @@ Statement select_jobs(
         payload,
         all_columns ? column_or_null(t, Role::last_error) : last_error_of_job(t),
         column_or_null(t, Role::errors),
-        column_or_null(t, Role::locked_by)};
+        column_or_null(t, Role::locked_by),
+        t.has(Role::kind) ? t.as_text(t.column(Role::kind)) : "NULL"};
     for (const auto& column : t.catalog.columns) {
         if (all_columns) columns.emplace_back(t.dialect.quote(column.name));
     }

@@ -29,7 +29,7 @@ namespace rowq::detail::sql {
     std::int64_t limit);
 
 // Selects id, queue, state, attempt, due_at, the first `payload_bytes` of the payload, the last
-// error, errors and locked_by, with NULL for what the table lacks. `all_columns` appends those of
+// error, errors, locked_by and kind, with NULL for what the table lacks. `all_columns` appends those of
 // the catalog.
 [[nodiscard]] Statement select_jobs(
     const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns);

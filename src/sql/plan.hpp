@@ -200,6 +200,8 @@ struct InspectionPlan {
     // If TableSpec::dead_head_blocks(): selects up to 100 dead jobs that block a FIFO group, each with
     // the group's name if the subscription reads all groups. `unfinished` ignores blocked groups.
     std::optional<Statement> dead_heads = {};
+    // The kinds of some due jobs for which the subscription has no handler.
+    std::optional<Statement> unknown_kinds = {};
 };
 
 // Statements from CustomSql.

@@ -5,6 +5,19 @@
 
 namespace rowq::detail::sql {
 
+namespace {
+
+std::optional<Statement> select_unknown_kinds(const TableSql& t) {
+    if (t.table.claimed_kinds().empty()) return std::nullopt;
+    return t.select(
+        {{t.as_text(t.column(Role::kind)), Output::kind}},
+        t.hinted_if_skewed(t.claim_index()) +
+            where({in_subscription(t), is_pending(t), has_due_time(t), "NOT " + has_handler(t)}) +
+            " LIMIT 100");
+}
+
+} // namespace
+
 InspectionPlan inspection_plan(
     const TableSql& t, const Sql& due_queues, ResultColumns row_columns) {
     row_columns.insert(row_columns.begin(), {t.id, Output::id});
@@ -12,8 +25,9 @@ InspectionPlan inspection_plan(
         row_columns.push_back({t.column(Role::locked_until), Output::token});
     Sql unfinished =
         t.hinted_if_skewed(t.claim_index()) +
-        where({"true", in_subscription(t), is_pending(t), is_not_skipped(t), t.valid_id});
-    if (t.table.strict_order()) unfinished = unblocked_groups(t);
+        where({"true", in_subscription(t), is_pending(t), is_not_skipped(t), has_handler(t), t.valid_id});
+    if (t.table.strict_order() || (t.table.fifo() && !has_handler(t).empty()))
+        unfinished = unblocked_groups(t);
     if (t.table.writes_running()) {
         const Sql running =
             t.hinted(t.lease_index().index) + where(
@@ -27,7 +41,8 @@ InspectionPlan inspection_plan(
             t.select(row_columns, t.name + where({t.id + " = " + Parameter::id, t.has_stamp()})),
         .due_queues = t.statement(due_queues, {Output::seen}),
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
-        .dead_heads = select_dead_heads(t)};
+        .dead_heads = select_dead_heads(t),
+        .unknown_kinds = select_unknown_kinds(t)};
 }
 
 // The order only leads the planner to the claim index. It would mislead planners that need hints.

@@ -1,6 +1,7 @@
 // The conditions that all dialects share.
 #include "sql/predicates.hpp"
 
+#include "base/value_conversions.hpp"
 #include "sql/custom_sql.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -20,6 +21,11 @@ Sql id_not_in(const TableSql& t, Parameter list) {
             : not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
     if (!t.dialect.probes_empty_lists()) return condition;
     return Sql("(") + list + " IS NULL OR " + condition + ")";
+}
+
+Sql is_only_job(const TableSql& t) {
+    const auto& id = t.table.only_job();
+    return id ? t.readable(t.table.column(Role::id)) + " = " + constant(parameter(*id)) : "";
 }
 
 Sql queue_value(std::string_view group) {
@@ -126,6 +132,8 @@ Sql has_due_time(const TableSql& t, DueTime time) {
     const std::string column = t.column(Role::due_at);
     if (time == DueTime::null) return column + " IS NULL";
     Sql past = column + " <= " + t.time(Role::due_at, Parameter::now);
+    if (t.table.only_job())
+        past = "(" + past + " OR " + column + " IS NOT NULL AND " + is_only_job(t) + ")";
     if (time == DueTime::past || !t.nullable(Role::due_at)) return past;
     return "(" + column + " IS NULL OR " + past + ")";
 }
@@ -169,13 +177,26 @@ Sql is_not_skipped(const TableSql& t) {
     return t.has(Role::due_at) ? Sql() : id_not_in(t, Parameter::skipped_ids);
 }
 
+// The closing mark makes trailing spaces count on MySQL, whose collations ignore them. CASE keeps
+// planners from guessing that few rows match, and sorting the queue instead of reading its head.
+Sql has_kind(const TableSql& t, std::span<const std::string> kinds) {
+    if (kinds.empty()) return {};
+    std::vector<std::string> names;
+    for (const auto& kind : kinds) names.push_back(literal(kind + "."));
+    return "CASE WHEN (COALESCE(" + t.as_text(t.column(Role::kind)) + ", '') || '.')" +
+           std::string(t.dialect.exact_collation()) + " IN (" + joined(names, ", ") +
+           ") THEN true ELSE false END";
+}
+
+Sql has_handler(const TableSql& t) { return has_kind(t, t.table.claimed_kinds()); }
+
 Sql is_still_due(const TableSql& t, DueTime time) {
     return conjunction(
-        {has_due_time(t, time), is_pending(t), has_no_active_lease(t), is_not_deferred(t)});
+        {has_due_time(t, time), is_pending(t), has_no_active_lease(t), is_not_deferred(t), has_handler(t)});
 }
 
 Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
-    return conjunction({is_still_due(t, time), extra, id_not_in(t, Parameter::excluded_ids)});
+    return conjunction({is_still_due(t, time), is_only_job(t), extra, id_not_in(t, Parameter::excluded_ids)});
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
@@ -193,9 +214,12 @@ Sql is_not_held(const TableSql& t) {
 }
 
 Sql is_not_last_attempt(const TableSql& t) {
-    const int limit = t.table.max_attempts();
-    if (limit < 2 || !t.has(Role::attempt)) return {};
-    return t.attempt_number() + " <> " + std::to_string(limit);
+    std::vector<Sql> conditions;
+    for (const int limit : t.table.attempt_limits()) {
+        if (limit > 1 && t.has(Role::attempt))
+            conditions.emplace_back(t.attempt_number() + " <> " + std::to_string(limit));
+    }
+    return conjunction(conditions);
 }
 
 } // namespace rowq::detail::sql

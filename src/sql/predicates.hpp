@@ -67,4 +67,9 @@ struct OrderedScan {
 // The row's FIFO group, as that row spells it, is not in Parameter::held_groups.
 [[nodiscard]] Sql is_not_held(const TableSql& t);
 
+// The job has exactly one of these kinds, where "" stands for none. No condition for an empty list.
+[[nodiscard]] Sql has_kind(const TableSql& t, std::span<const std::string> kinds);
+// The subscription claims the job's kind.
+[[nodiscard]] Sql has_handler(const TableSql& t);
+
 } // namespace rowq::detail::sql

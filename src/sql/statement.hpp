@@ -77,6 +77,7 @@ enum class Output : std::uint8_t {
     key,  // text: the rendered lock key
     seen, // integer: candidates examined by a claim that took none, or the result of a poll
     queue,
+    kind, // text
     partition_key, // text
     bucket,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.

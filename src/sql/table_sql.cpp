@@ -185,6 +185,7 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (has(Role::created_at) && (!has(Role::due_at) || nullable(Role::due_at)))
         columns.push_back({column(Role::created_at), Output::created_at});
     if (has(Role::headers)) columns.push_back({column(Role::headers), Output::headers});
+    if (has(Role::kind)) columns.push_back({as_text(column(Role::kind)), Output::kind});
     if (table.all_groups()) columns.push_back(group_column());
     if (table.keyed())
         columns.push_back({as_text(column(Role::partition_key)), Output::partition_key});

@@ -53,7 +53,7 @@ std::string_view to_string(Role role) noexcept {
         "id",           "queue",         "priority",      "due_at", "attempt", "locked_until",
         "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
         "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
-        "unique_slot",  "order_by",      "header_column", "data"};
+        "unique_slot", "kind",  "order_by",      "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 
@@ -89,7 +89,7 @@ TableSpec::TableSpec(const Description& description)
         const auto& column = description.columns[i];
         columns_.push_back(
             {std::string(column.name.view()), column.role, column.generated, column.format,
-             column.is_lease_start});
+             column.is_lease_start, column.may_be_missing});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
         if (column.role == Role::queue) filter_column_ = columns_.back().name;
     }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -95,6 +96,7 @@ struct TableColumn {
     bool generated = false;
     TimeFormat format = TimeFormat::timestamp; // as declared
     bool is_lease_start = false;
+    bool may_be_missing = false;
     TimeEncoding time = TimeEncoding::of(format);
 
     // The name under which the user declared the role.
@@ -139,9 +141,24 @@ public:
     }
     void set_isolation(Isolation level) noexcept { isolation_ = level; }
 
-    // The subscription's attempt limit, or 0 if it has none.
-    [[nodiscard]] int max_attempts() const noexcept { return max_attempts_; }
-    void set_max_attempts(int limit) noexcept { max_attempts_ = limit; }
+    // The values of max_attempts among the subscription's kinds.
+    [[nodiscard]] const std::set<int>& attempt_limits() const noexcept { return attempt_limits_; }
+    void set_attempt_limits(std::set<int> limits) { attempt_limits_ = std::move(limits); }
+
+    // The only kinds that claims take; empty: all. Unlike the jobs that condition() leaves out,
+    // those of other kinds keep their places in FIFO groups.
+    [[nodiscard]] const std::vector<std::string>& claimed_kinds() const noexcept { return kinds_; }
+    void claim_kinds(std::vector<std::string> kinds) { kinds_ = std::move(kinds); }
+    // Likewise, the only job that claims take, whatever its due time.
+    [[nodiscard]] const std::optional<Id>& only_job() const noexcept { return only_job_; }
+    void claim_only(Id job) { only_job_ = std::move(job); }
+
+    // Removes the columns that may be missing and that `catalog` does not find.
+    void omit_missing_columns(const auto& catalog) {
+        std::erase_if(columns_, [&](const TableColumn& column) {
+            return column.may_be_missing && catalog.find(column.name) == nullptr;
+        });
+    }
 
     // The value of the attempt column in a new job: 0 or 1.
     [[nodiscard]] int first_attempt() const noexcept { return first_attempt_; }
@@ -341,7 +358,9 @@ private:
     Role order_role_ = Role::id;
     bool declares_order_ = false;
     int first_attempt_ = 1;
-    int max_attempts_ = 0;
+    std::set<int> attempt_limits_;
+    std::vector<std::string> kinds_;
+    std::optional<Id> only_job_;
     bool all_groups_ = false;
     bool has_custom_claim_ = false;
     bool ordered_by_key_ = false;

@@ -93,7 +93,7 @@ private:
         else if (below(4) == 0)
             config.max_in_flight = config.workers + below(4);
         config.drains = below(2) == 0;
-        if (below(2) == 0) config.poison = {static_cast<int>(1 + below(4)), leases, 5s};
+        if (below(2) == 0) config.poison = {{static_cast<int>(1 + below(4))}, leases, 5s};
         return config;
     }
 

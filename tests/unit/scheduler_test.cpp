@@ -23,7 +23,7 @@ protected:
             SchedulerConfig{
                 .workers = 2,
                 .max_prefetch = 100,
-                .poison = {max_attempts, has_crash_marker, 2min}},
+                .poison = {{max_attempts}, has_crash_marker, 2min}},
             now);
         claim({{}});
         const auto refill = scheduler->next(now);

@@ -23,6 +23,9 @@ struct Access {
     [[nodiscard]] static auto& options(auto& subscription) noexcept {
         return *subscription.options_;
     }
+    [[nodiscard]] static auto handler_for(const auto& kinds, const auto& table) {
+        return kinds.handler_for(table);
+    }
     [[nodiscard]] static auto& core(auto& broker) noexcept { return *broker.core_; }
 
     // Returns the internal state of a Delivery or a Tx.

@@ -29,6 +29,7 @@ struct Content {
     std::optional<Timestamp> due_at = {}; // due_at, or else created_at
     std::string stamp = {};               // tells the job from a later one with the same id
     std::string queue;
+    std::string kind = {};
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
     Value payload;

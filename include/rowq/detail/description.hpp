@@ -37,6 +37,7 @@ enum class Role : std::uint8_t {
     bucket,
     unique_key,
     unique_slot,
+    kind,
     order_by,      // may be a column that has another role too
     header_column, // likewise; any number of columns may have this role
     data,
@@ -64,6 +65,7 @@ struct Column {
     bool generated = false;
     TimeFormat format = TimeFormat::timestamp;
     bool is_lease_start = false;   // declared as locked_at
+    bool may_be_missing = false; // standard tables of older versions lack it
     bool infers_generated = false; // TOML omits `generated`, so `rowq push` asks the catalog
 };
 

@@ -4,6 +4,7 @@
 #include <rowq/codec.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/detail/columns.hpp>
+#include <rowq/detail/job_options.hpp>
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
 
@@ -18,9 +19,7 @@
 namespace rowq::detail {
 
 struct Handler {
-    // Decodes and runs one job. Returns std::nullopt if the handler owns the delivery and settles
-    // it. Throws Undecodable or the handler's exception.
-    std::function<std::optional<Outcome>(Delivery&)> call;
+    HandlerCall call;
     bool writes = false; // the handler takes a Tx&
 
     // Batch handlers set call_batch instead of call. It moves undecodable deliveries to the
@@ -31,6 +30,8 @@ struct Handler {
     std::function<std::vector<Outcome>(
         std::vector<Delivery>&, const OnDecodeError&, const OpenTransaction&)>
         call_batch;
+
+    std::vector<KindOptions> kinds; // rowq::Kinds sets these instead of either call
 };
 
 template <class F>
@@ -175,11 +176,11 @@ template <class TableType, class F>
 
 // Wraps the user's handler in a type-erased Handler. `decode` comes from make_decoder().
 template <class F, class Decode>
-[[nodiscard]] Handler single_handler(F handler, Decode decode) {
+[[nodiscard]] Handler single_handler(std::shared_ptr<F> handler, Decode decode) {
     Handler erased;
     erased.writes = takes_tx<F>;
     // The handler is shared because it may be move-only.
-    erased.call = [shared = std::make_shared<F>(std::move(handler)),
+    erased.call = [shared = std::move(handler),
                    decode = std::move(decode)](Delivery& delivery) {
         auto job = decode(Access::state(delivery).content);
         return call(*shared, delivery, job);

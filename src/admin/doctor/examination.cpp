@@ -26,8 +26,6 @@ namespace {
 SubscriptionOptions model_options(const Target& target) {
     SubscriptionOptions options;
     options.dead_letter = target.options.dead_letter;
-    if (!options.dead_letter.empty())
-        options.max_attempts = 3; // required, but its value is not used
     return options;
 }
 

@@ -124,6 +124,7 @@ private:
     void add_partition_key();
     void add_fifo_head();
     void add_no_worker();
+    void add_unknown_kind();
     void add_no_free_worker();
     void add_worker_filter();
     void add_jobs_ahead();
@@ -139,15 +140,20 @@ private:
     [[nodiscard]] std::string command(std::string_view verb, const Id& id) const;
 
     const JobFacts& facts_;
-    std::vector<Subscriber> subscribers_; // of the job's queue, except those that are stopping
+    std::vector<Subscriber> subscribers_; // of the job's queue and kind, unless they are stopping
+    std::set<std::string> other_kinds_; // that the queue's other subscribers handle
     std::vector<Reason> reasons_;
 };
 
 ReasonList::ReasonList(const JobFacts& facts) : facts_(facts) {
     for (const auto& worker : facts.live.workers) {
         for (const auto& subscription : worker.subscriptions) {
-            if (facts.job && !worker.stopping && subscription.serves(facts.job->queue))
+            if (!facts.job || worker.stopping || !subscription.serves(facts.job->queue)) continue;
+            const auto& kinds = subscription.kinds;
+            if (kinds.empty() || std::ranges::count(kinds, facts.job->kind) > 0)
                 subscribers_.push_back({&worker, &subscription});
+            else
+                other_kinds_.insert(kinds.begin(), kinds.end());
         }
     }
 }
@@ -620,6 +626,7 @@ void ReasonList::add_fifo_head() {
 
 void ReasonList::add_no_worker() {
     if (!facts_.live.available || !subscribers_.empty()) return;
+    if (!other_kinds_.empty()) return add_unknown_kind();
     std::set<std::string> queues, stopping;
     for (const auto& worker : facts_.live.workers) {
         for (const auto& subscription : worker.subscriptions) {
@@ -636,6 +643,16 @@ void ReasonList::add_no_worker() {
              command("work" + queue_option() + " --exec CMD")),
          known_facts(
              {{"queues_with_workers", comma_list(queues)}, {"stopping", comma_list(stopping)}})});
+}
+
+void ReasonList::add_unknown_kind() {
+    reasons_.push_back(
+        {"unknown_kind",
+         fmt::format(
+             "No live worker of {} has a handler for {}, so the job waits without using an attempt.",
+             queue_phrase(), job().kind.empty() ? "jobs without a kind" : "the kind " + job().kind),
+         "Start a worker that has one. If the kind was renamed or misspelled, add an alias.",
+         known_facts({{"kind", job().kind}, {"known_kinds", comma_list(other_kinds_)}})});
 }
 
 // Applies if every subscription is either failing or busy.

@@ -1,0 +1,146 @@
+// An application has many kinds of jobs, but a queue for each would multiply its workers and polls.
+// So one queue holds jobs of any kind, and its subscription passes each to the handler for its kind.
+#pragma once
+
+#include <rowq/any_table.hpp>
+#include <rowq/detail/batch_handler.hpp>
+#include <rowq/detail/job_options.hpp>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rowq {
+
+/// A copyable handle for configuring one kind of job, returned by Kinds::add(). An option that is
+/// not set here has the subscription's value.
+///
+/// @par Thread safety
+/// Not thread safe. Use it before Broker::subscribe(), which copies the options.
+class Kind {
+public:
+    /// Also handles jobs of the kind `name`, such as those from before a rename. May be repeated.
+    Kind& alias(std::string_view name) {
+        options_->names.emplace_back(name);
+        return *this;
+    }
+    /// See Subscription::max_attempts().
+    Kind& max_attempts(int n) {
+        options_->max_attempts = n;
+        return *this;
+    }
+    /// See Subscription::backoff().
+    Kind& backoff(std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
+        options_->backoff = {first_delay, max_delay};
+        return *this;
+    }
+    /// See Subscription::timeout().
+    Kind& timeout(
+        std::chrono::milliseconds limit,
+        std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
+        options_->timeout = limit;
+        options_->stuck_after = stuck_after;
+        return *this;
+    }
+    /// See Subscription::on_failure().
+    Kind& on_failure(std::function<Outcome(const std::exception&, const Delivery&)> policy) {
+        options_->on_failure = std::move(policy);
+        return *this;
+    }
+    /// Adds middleware around this kind's handler, inside that of BrokerOptions::middleware(). Only
+    /// Middleware::handle() is called.
+    /// @param middleware Not null.
+    Kind& middleware(std::shared_ptr<Middleware> middleware) {
+        options_->middleware.push_back(std::move(middleware));
+        return *this;
+    }
+
+private:
+    friend class Kinds;
+
+    Kind() = default;
+
+    std::shared_ptr<detail::KindOptions> options_ = std::make_shared<detail::KindOptions>();
+};
+
+/// The handlers for several kinds of jobs. Pass it to Broker::subscribe() in place of a handler;
+/// the table needs a Table::kind() column. Several subscriptions may use the same object, and
+/// then share its handlers. It need not outlive them.
+///
+/// The subscription claims only jobs that it has a handler for. The others stay in the queue, with
+/// all their attempts, for a worker that knows their kind.
+///
+/// Broker::start() throws `invalid_config` if there is no handler, a name is used twice or an
+/// option is invalid.
+///
+/// @par Thread safety
+/// Not thread safe.
+class Kinds {
+public:
+    /// Adds the handler for the jobs of one kind.
+    /// @param name UTF-8 text, compared exactly. Empty: the jobs that have no kind.
+    /// @param handler As for Broker::subscribe(), but not a batch handler.
+    /// @param codec Decodes the payload. Default: DefaultCodec<T>.
+    template <class F, class C = std::nullptr_t>
+    Kind add(std::string_view name, F handler, C codec = {}) {
+        return insert(std::move(handler), std::move(codec)).alias(name);
+    }
+
+    /// Adds a handler for all jobs that no other handler takes. The subscription then also claims
+    /// the kinds that a newer version of the application introduces.
+    template <class F, class C = std::nullptr_t>
+    Kind otherwise(F handler, C codec = {}) {
+        Kind kind = insert(std::move(handler), std::move(codec));
+        kind.options_->is_fallback = true;
+        return kind;
+    }
+
+private:
+    friend struct detail::Access;
+
+    // Decoding depends on the table, which only a subscription knows.
+    using Bind = std::function<detail::Handler(const AnyTable&)>;
+
+    template <class F, class C>
+    Kind insert(F handler, C codec) {
+        static_assert(
+            !detail::takes_batch<F>(),
+            "a kind's handler takes one job; a subscription's batch handler can read Delivery::kind()");
+        Kind kind;
+        if constexpr (!detail::takes_batch<F>() && detail::check_handler<Table<void>, F>()) {
+            const auto shared = std::make_shared<F>(std::move(handler));
+            kinds_.emplace_back(kind, [shared, codec = std::move(codec)](const AnyTable& table) {
+                return detail::single_handler(
+                    shared, detail::make_decoder<detail::JobTypeOf<F>>(table, codec));
+            });
+        }
+        return kind;
+    }
+
+    [[nodiscard]] detail::Handler handler_for(const AnyTable& table) const {
+        detail::Handler all;
+        for (const auto& [kind, bind] : kinds_) {
+            auto handler = bind(table);
+            all.writes |= handler.writes;
+            all.kinds.emplace_back(*kind.options_).call = std::move(handler.call);
+        }
+        return all;
+    }
+
+    std::vector<std::pair<Kind, Bind>> kinds_;
+};
+
+namespace detail {
+
+template <class TableType>
+[[nodiscard]] Handler make_handler(const TableType& table, const Kinds& kinds, std::nullptr_t) {
+    return Access::handler_for(kinds, table);
+}
+
+} // namespace detail
+
+} // namespace rowq

@@ -1,5 +1,6 @@
 # Each example is also a test: it runs on SQLite in an empty folder and must exit with 0. If NAME.sh
 # exists, it runs instead, with the executable as its argument. Exit status 77 skips the test.
+# The file name becomes the name of the target, so it must be unique across the topic folders.
 
 if(NOT ROWQ_SQLITE)
     message(STATUS "Skipping the examples, which need the SQLite driver")
@@ -10,6 +11,7 @@ function(rowq_example source)   # rowq_example(source libraries..)
     cmake_path(GET source STEM name)
     add_executable(rowq_example_${name} ${source})
     rowq_target(rowq_example_${name})
+    target_include_directories(rowq_example_${name} PRIVATE ${PROJECT_SOURCE_DIR}/examples)
     target_compile_options(rowq_example_${name} PRIVATE -O0 -g0)
     set_target_properties(rowq_example_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples)
@@ -26,14 +28,15 @@ function(rowq_example source)   # rowq_example(source libraries..)
 endfunction()
 
 # The examples create their tables with the SQLite library.
-file(GLOB examples CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/*.cpp)
+file(GLOB examples CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/*/*.cpp)
+list(FILTER examples EXCLUDE REGEX "/(bridges|order_service)/[^/]+$")
 if(NOT ROWQ_METRICS)
-    list(FILTER examples EXCLUDE REGEX "_metrics\\.cpp$")
+    list(FILTER examples EXCLUDE REGEX "/metrics\\.cpp$")
 endif()
 foreach(source ${examples})
     rowq_example(${source} PkgConfig::sqlite3)
     cmake_path(GET source STEM name)
-    if(name MATCHES "_metrics$")
+    if(name STREQUAL "metrics")
         target_link_libraries(rowq_example_${name} PRIVATE rowq::metrics)
     endif()
     if(first_example)
@@ -50,6 +53,6 @@ if(TARGET rowq_cli)
     add_test(NAME example.webhooks
         COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh
             sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli>
-            ${PROJECT_SOURCE_DIR}/examples/webhooks.sh)
+            ${PROJECT_SOURCE_DIR}/examples/handle-jobs/webhooks.sh)
     set_tests_properties(example.webhooks PROPERTIES TIMEOUT 300 LABELS examples)
 endif()

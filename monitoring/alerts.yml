@@ -1,4 +1,5 @@
-# Prometheus alert rules for rowq. Adjust the thresholds to your queues; see docs/metrics.md.
+# Prometheus alert rules for rowq. Adjust the thresholds to your queues; see
+# docs/operate/metrics.md.
 #
 # Every process reports the same rowq_queue_* values for a table, so the rules take their maximum.
 groups:

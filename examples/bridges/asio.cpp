@@ -1,5 +1,5 @@
 // Coroutine handlers: one thread waits for a thousand slow responses concurrently.
-#include "../support/example_db.hpp"
+#include "support/example_db.hpp"
 
 #include <rowq/asio.hpp>
 #include <rowq/rowq.hpp>

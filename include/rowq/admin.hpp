@@ -103,9 +103,9 @@ struct TableInfo {
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.
 ///
-/// Methods that need the [control tables](docs/control-tables.md) say so. Without them they throw
-/// Error `schema` with a hint to run `rowq migrate`. Every method may throw Error `connect` or
-/// `database` if the database fails or refuses, `schema` if the table is not as described, and
+/// Methods that need the [control tables](docs/tables/control-tables.md) say so. Without them they
+/// throw Error `schema` with a hint to run `rowq migrate`. Every method may throw Error `connect`
+/// or `database` if the database fails or refuses, `schema` if the table is not as described, and
 /// `invalid_config` if an argument is invalid or the table lacks a column that the call needs.
 ///
 /// @par Lifetime
@@ -165,7 +165,7 @@ public:
     /// Limits a queue across all processes, within 2 s and until remove_limit(). Replaces the limit
     /// with the same `queue` and `per_key`. Running jobs finish. Needs the control tables.
     ///
-    /// Brokers with `use_control_tables(false)` ignore [limits](docs/limits.md).
+    /// Brokers with `use_control_tables(false)` ignore [limits](docs/share-capacity/limits.md).
     void set_limit(const Limit& limit) const;
 
     /// Like set_limit(), for a program's startup. Does nothing if the limit exists and was last
@@ -223,7 +223,7 @@ public:
     /// @}
 
     /// @name Schedules
-    /// All but schedule_stats() need the control tables. See docs/schedules.md.
+    /// All but schedule_stats() need the control tables. See docs/enqueue-jobs/schedules.md.
     /// @{
 
     /// Adds a schedule, or replaces the definition of the one with its name. That keeps its pause,

@@ -1,4 +1,5 @@
-// Prometheus metrics. Link the CMake target rowq::metrics. See docs/metrics.md for the list.
+// Prometheus metrics. Link the CMake target rowq::metrics. See docs/operate/metrics.md for the
+// list.
 #pragma once
 
 #include <rowq/any_table.hpp>

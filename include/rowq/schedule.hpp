@@ -1,4 +1,4 @@
-// Schedules enqueue a job at recurring times. See docs/schedules.md.
+// Schedules enqueue a job at recurring times. See docs/enqueue-jobs/schedules.md.
 //
 // Declare them with Broker::schedule(), or manage them with Admin.
 #pragma once

@@ -21,7 +21,7 @@ struct StandardTableOptions {
     std::string name = "rowq_jobs";             ///< "table" or "schema.table"; the CLI's `--table`
     ClaimStrategy claim = ClaimStrategy::lease; ///< the CLI's `--claim`
     /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
-    /// table is registered; see docs/keys.md.
+    /// table is registered; see docs/claiming/keys.md.
     std::string lock_key = {};
     /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy.
     /// Default: no order.
@@ -33,8 +33,8 @@ struct StandardTableOptions {
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
-    /// Has Citus distribute the table; see docs/citus.md. Needs the lease strategy. Not with
-    /// `fifo_order` or `trigger`.
+    /// Has Citus distribute the table; see docs/databases/citus.md. Needs the lease strategy. Not
+    /// with `fifo_order` or `trigger`.
     bool distributed = false;
     /// Adds the columns and the index for Publisher::push_unique(), also to an existing table. Not
     /// with `distributed`.

@@ -79,7 +79,7 @@ public:
     /// by weight. Jobs are claimed only for free workers, so nothing is prefetched.
     ///
     /// A running handler is never preempted. A delivery that a handler keeps does not occupy a
-    /// worker. See docs/worker-pools.md.
+    /// worker. See docs/share-capacity/worker-pools.md.
     ///
     /// @param pool All subscriptions that use its name must give the same count.
     /// @param share Default: an equal share.
@@ -191,7 +191,7 @@ public:
     }
 
     /// Deletes this queue's done jobs in the background once they ended `age` ago. Requires a
-    /// table that keeps done jobs and records a time; see docs/retention.md.
+    /// table that keeps done jobs and records a time; see docs/operate/retention.md.
     /// @param age 0 to 100 years. Default: they are never deleted.
     Subscription& keep_done(std::chrono::milliseconds age) {
         options_->keep_done = age;

@@ -14,7 +14,8 @@ namespace rowq::detail::cron {
 using LocalMinute = std::chrono::local_time<std::chrono::minutes>;
 
 // Parses five-field cron expressions and finds the wall-clock times that match them.
-// Pure: knows neither time zones nor the current time. docs/schedules.md gives the syntax.
+// Pure: knows neither time zones nor the current time. docs/enqueue-jobs/schedules.md gives the
+// syntax.
 class CronExpression {
 public:
     // Throws `invalid_config` if the text is malformed or matches no date.

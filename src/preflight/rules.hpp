@@ -1,5 +1,5 @@
-// Which features exclude or need each other. The startup checks and docs/combinations.md both come
-// from this one table. Add a rule only for a combination that cannot be made safe.
+// Which features exclude or need each other. The startup checks and docs/interfaces/combinations.md
+// both come from this one table. Add a rule only for a combination that cannot be made safe.
 #pragma once
 
 #include "preflight/config_checks.hpp"

@@ -1,4 +1,4 @@
-"""Runs every command of docs/tutorial.md in one shell, and compares the output that it shows."""
+"""Runs every command of docs/tutorial/tutorial.md in one shell, and compares the output that it shows."""
 
 import os
 import tempfile
@@ -18,12 +18,13 @@ class Tutorial(unittest.TestCase):
     def test_commands(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "rowq").symlink_to(ROWQ)
-        script = "".join(code_blocks("tutorial.md", "sh")).replace("rowq ui &", "rowq ui &" + VISIT)
+        script = "".join(code_blocks("tutorial/tutorial.md", "sh"))
+        script = script.replace("rowq ui &", "rowq ui &" + VISIT)
         environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": folder,
                        "no_proxy": "127.0.0.1"}
         # timeout signals its whole process group, so that no worker outlives a failed test.
         trap = "trap 'kill 0' ERR\n"
         output = run("timeout", "100", "bash", "-c", trap + script, env=environment).stdout
-        for shown in code_blocks("tutorial.md", "text"):
+        for shown in code_blocks("tutorial/tutorial.md", "text"):
             self.assertIn(shown, output)
         self.assertIn("the mail server is down", output)

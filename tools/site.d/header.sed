@@ -6,6 +6,6 @@
 # The export macro says nothing to a reader.
 s/ROWQ_API //
 
-# Turns docs/NAME.md into a link to that page of the site.
-s|\]\((docs/[a-z-]+)\.md|](../\1.html|g
-s|(docs/[a-z-]+)\.md|<a href="../\1.html">&</a>|g
+# Turns docs/<path>.md into a link to that page of the site.
+s|\]\((docs/[a-z/-]+)\.md|](../\1.html|g
+s|(docs/[a-z/-]+)\.md|<a href="../\1.html">&</a>|g

@@ -94,7 +94,7 @@ double jobs_per_second(
     rowq::Broker broker(broker_url(*database), rowq::BrokerOptions().observer(errors));
     auto subscription =
         broker.subscribe(tenants(strategy), "q", [&](const std::string&) { ++jobs; });
-    subscription.workers(options.workers.front()).unordered_keys();
+    subscription.workers(options.workers.front()).order(rowq::Ordering::none);
     if (fair) subscription.fair();
     broker.start();
     const long long before = jobs;

@@ -68,7 +68,7 @@ std::string measure(Server server, ClaimStrategy strategy, const Options& option
     std::atomic<bool> over = false;
     broker
         .subscribe(
-            table, rowq::fifo_all,
+            table, rowq::all_queues,
             [&](const std::string& pushed, const rowq::Delivery& delivery) {
                 if (delivery.queue() != "g0")
                     return waits.add(
@@ -116,7 +116,7 @@ double rate(Server server, ClaimStrategy strategy, const Options& options, bool 
         if (!watch.handle()) broker.request_stop();
     };
     if (in_order)
-        broker.subscribe(describe(strategy, {.fifo = true}), rowq::fifo_all, handler)
+        broker.subscribe(describe(strategy, {.fifo = true}), rowq::all_queues, handler)
             .workers(workers);
     else
         broker.subscribe(describe(strategy, {.queue = false}), handler).workers(workers);

@@ -79,7 +79,7 @@ double saturation(
         auto& broker = all.emplace_back(url_of(*database), rowq::BrokerOptions().observer(errors));
         broker.subscribe(table_for(strategy, limit.per_key), "q", handler)
             .workers(options.workers.front())
-            .unordered_keys(limit.per_key);
+            .order(limit.per_key ? rowq::Ordering::none : rowq::Ordering::key_local);
         broker.start();
     }
     from = SteadyClock::now() + 1s; // after the burst and the first connections

@@ -7,8 +7,7 @@
 //   due_at = { column = "due", generated = true }
 //   locked_until = "locked_until"  # or: lock_key = "accounts-{account}"
 //   payload = "payload"
-//   fifo = true                    # run the jobs of each queue one at a time
-//   fifo_order = "strict"
+//   order = "queue"                # run the jobs of each queue one at a time
 //
 //   [[route]]
 //   prefix = "mail."               # or: name = "mail.welcome"
@@ -218,10 +217,10 @@ void read_status(detail::Description& table, const std::string& name, Entry& opt
 
 void read_columns(detail::Description& table, Entry& entry) {
     for (const Role role :
-         {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt,
-          Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
-          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at,
-          Role::bucket, Role::unique_key, Role::kind}) {
+         {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt, Role::locked_until,
+          Role::processed_at, Role::partition_key, Role::headers, Role::payload, Role::locked_by,
+          Role::failed_at, Role::last_error, Role::errors, Role::created_at, Role::bucket,
+          Role::unique_key, Role::kind}) {
         const bool found = entry.column(to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });
@@ -236,11 +235,12 @@ void read_columns(detail::Description& table, Entry& entry) {
         detail::add_column(table, Role::header_column, name, true);
 }
 
-std::optional<FifoOrder> read_fifo_order(Entry& entry) {
-    const auto name = entry.text("fifo_order");
+std::optional<Ordering> read_order(Entry& entry) {
+    const auto name = entry.text("order");
     if (!name) return std::nullopt;
-    if (const auto order = parse_fifo_order(*name)) return order;
-    entry.reject("fifo_order must be relaxed, strict or strict-skip-dead");
+    if (const auto order = parse_ordering(*name)) return order;
+    entry.reject(
+        "order must be none, key-local, key, key-skip-dead, key-relaxed, queue, queue-skip-dead or queue-relaxed");
 }
 
 void read_table(Config& config, Entry& entry) {
@@ -255,11 +255,7 @@ void read_table(Config& config, Entry& entry) {
         if (const auto queue = entry.text("null_queue"))
             detail::set_null_queue(description, *queue);
         if (const auto key = entry.text("lock_key")) detail::set_lock_key(description, *key);
-        const auto fifo_order = read_fifo_order(entry);
-        if (entry.flag("fifo", fifo_order.has_value()))
-            detail::set_fifo(description, fifo_order.value_or(FifoOrder::relaxed));
-        else if (fifo_order)
-            entry.reject("fifo_order cannot be combined with fifo = false");
+        if (const auto order = read_order(entry)) detail::set_order(description, *order);
     } catch (const Error& error) {
         entry.reject(error.what());
     }
@@ -375,9 +371,8 @@ void read_subscription(Config& config, Entry& entry) {
         .lease = entry.duration("lease"),
         .timeout = entry.duration("timeout"),
         .poll_interval = entry.duration("poll_interval"),
-        .fifo_all = entry.flag("fifo_all"),
-        .ordered_by_key = entry.flag("ordered_by_key"),
-        .fifo_order = read_fifo_order(entry)};
+        .all_queues = entry.flag("all_queues"),
+        .order = read_order(entry)};
     read_post(entry, options);
     read_pool_share(config, entry, options);
     if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
@@ -388,19 +383,15 @@ void read_subscription(Config& config, Entry& entry) {
     options.keep_done = entry.duration("keep_done");
     options.keep_dead = entry.duration("keep_dead");
     if (auto custom = entry.section("sql")) options.sql = read_custom_sql(*custom);
-    options.unordered_keys = entry.flag("unordered_keys");
     options.fair = entry.flag("fair");
     if (auto weights = entry.section("key_weights"))
         options.key_weights = weights->counts(detail::max_key_weight);
     if (!options.key_weights.empty() && !options.fair)
         entry.reject("key_weights needs fair = true");
-    if (route && (table || options.queue || options.fifo_all))
-        entry.reject("route cannot be combined with table, queue or fifo_all");
-    if (options.fifo_order && !options.fifo_all && !options.ordered_by_key)
-        entry.reject(
-            "fifo_order needs fifo_all or ordered_by_key here: or set it in the [[table]]");
-    if (options.fifo_all && options.queue)
-        entry.reject("fifo_all reads every queue: leave queue out");
+    if (route && (table || options.queue || options.all_queues))
+        entry.reject("route cannot be combined with table, queue or all_queues");
+    if (options.all_queues && options.queue)
+        entry.reject("all_queues reads every queue: leave queue out");
     config.subscriptions.push_back(
         {table.value_or(GlobalOptions().table), route, std::move(options)});
 }

@@ -30,12 +30,10 @@ struct WorkOptions {
     std::optional<std::chrono::milliseconds> lease;
     std::optional<std::chrono::milliseconds> timeout;
     std::optional<std::chrono::milliseconds> poll_interval;
-    bool fifo_all = false;
-    bool ordered_by_key = false;
-    std::optional<FifoOrder> fifo_order = {}; // empty: as the table is described
+    bool all_queues = false;
+    std::optional<Ordering> order = {}; // empty: as the table is described
     std::optional<std::chrono::milliseconds> batch_wait = {};
     CustomSql sql = {};
-    bool unordered_keys = false;
     bool fair = false;
     std::map<std::string, int> key_weights = {};
     post::Options post = {};

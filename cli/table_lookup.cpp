@@ -85,7 +85,7 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
     if (registered && strategy && (has_lease || strategy != ClaimStrategy::lease)) {
         options.strategy = *strategy;
         options.lock_key = registered->lock_key;
-        options.fifo_order = registered->fifo_order;
+        options.order = registered->order.value_or(options.order);
     } else if (has_lease) {
         options.strategy = ClaimStrategy::lease;
     }
@@ -100,7 +100,7 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
     if (!key.empty()) {
         options.strategy = ClaimStrategy::advisory;
         options.lock_key = key;
-        options.fifo_order.reset();
+        options.order = Ordering::key_local;
     }
     return detail::sql::init_description(detail::sql::with_existing_columns(options, catalog));
 }

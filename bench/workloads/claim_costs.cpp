@@ -43,7 +43,7 @@ OrderedResult run_one_ordered_key(const WorkloadCase& run, long long batch) {
         if (!watch.handle(std::ssize(payloads))) broker.request_stop();
     };
     broker.subscribe(describe(run.strategy, {.partition_key = true}), "q", handler)
-        .ordered_by_key(FifoOrder::strict)
+        .order(Ordering::key)
         .batch(static_cast<std::size_t>(batch))
         .workers(64);
     broker.run();

@@ -108,10 +108,10 @@ std::string format_cpp(const Proposal& proposal) {
                        scalar(proposal.table) + ")";
     for (const auto& setting : proposal.settings) {
         text += explanation(setting, "    //");
-        if (setting.key == "fifo_order") {
+        if (setting.key == "order") {
             std::string order = setting.value;
             std::ranges::replace(order, '-', '_');
-            text += fmt::format("\n    .fifo(rowq::FifoOrder::{})", order);
+            text += fmt::format("\n    .order(rowq::Ordering::{})", order);
         } else if (setting.key == "header_columns") {
             for (const auto& column : setting.value)
                 text += fmt::format("\n    .header_column({})", scalar(column));

@@ -64,11 +64,12 @@ void add_registration(Proposal& proposal, detail::db::Database& database) {
     const char* const comment = "As registered for this table.";
     if (!registered->lock_key.empty())
         proposal.settings.push_back({"lock_key", registered->lock_key, comment});
-    if (!registered->fifo_order) return;
-    std::erase_if(proposal.settings, [](const Setting& setting) {
-        return setting.key == "partition_key" || setting.key == "null_queue";
+    if (!registered->order) return;
+    std::erase_if(proposal.settings, [&](const Setting& setting) {
+        return (setting.key == "partition_key" && groups_by_queue(*registered->order)) ||
+               setting.key == "null_queue";
     });
-    proposal.settings.push_back({"fifo_order", to_string(*registered->fifo_order), comment});
+    proposal.settings.push_back({"order", to_string(*registered->order), comment});
 }
 
 void run(const GlobalOptions& globals, const AdoptCommand& command) {

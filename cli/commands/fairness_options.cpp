@@ -30,15 +30,8 @@ void add_key_weight(WorkOptions& options, std::string_view given) {
 } // namespace
 
 void add_fairness_options(CLI::App& work, CLI::Option& handler, WorkOptions& options) {
-    work.add_flag(
-            "--unordered-keys", options.unordered_keys,
-            "Let jobs with the same partition key run side by side")
-        ->needs(&handler);
-    auto* fair =
-        work.add_flag(
-                "--fair", options.fair,
-                "Take jobs from the partition keys in turn. Implies --unordered-keys, except with --ordered-by-key")
-            ->needs(&handler);
+    auto* fair = work.add_flag("--fair", options.fair, "Take jobs from the partition keys in turn")
+                     ->needs(&handler);
     work.add_option_function<std::vector<std::string>>(
             "--key-weight",
             [&options](const std::vector<std::string>& all) {

@@ -85,7 +85,7 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
     init->add_flag(
             "--distributed", command->distributed,
             "Citus: spread each queue over the data nodes by a bucket column")
-        ->excludes("--fifo", "--fifo-order", "--trigger");
+        ->excludes("--order", "--trigger");
     init->add_flag(
             "--unique-keys", command->unique_keys,
             "Add the columns and the index for unique jobs, also to an existing table")

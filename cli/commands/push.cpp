@@ -165,7 +165,8 @@ PushOptions push_options(const PushCommand& command) {
     }
 }
 
-void set_partition_key(PushOptions& options, const detail::TableSpec& table, const std::string& key) {
+void set_partition_key(
+    PushOptions& options, const detail::TableSpec& table, const std::string& key) {
     if (!table.keyed())
         throw UsageError("--partition-key: the table's description has no partition_key column");
     if (!options.columns.emplace(table.column(detail::Role::partition_key), key).second)
@@ -173,7 +174,8 @@ void set_partition_key(PushOptions& options, const detail::TableSpec& table, con
 }
 
 // If the queue column is also a header column, its header can take the place of --queue.
-std::string push_queue(const PushCommand& command, const detail::TableSpec& table, std::string queue) {
+std::string push_queue(
+    const PushCommand& command, const detail::TableSpec& table, std::string queue) {
     if (command.queue || command.route) return queue;
     for (const auto& header : command.headers) {
         const auto [name, value] = split_assignment("--header", header);
@@ -193,7 +195,8 @@ std::string single_job(const PushCommand& command, bool is_row) {
 }
 
 // Called only after the insert has failed, because a trigger might have filled the columns.
-void report_missing_columns(const detail::TableSpec& table, const std::vector<std::string>& missing) {
+void report_missing_columns(
+    const detail::TableSpec& table, const std::vector<std::string>& missing) {
     if (missing.empty()) return;
     const bool lacks_id = std::ranges::count(missing, table.column(detail::Role::id)) > 0;
     throw Error(

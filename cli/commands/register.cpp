@@ -39,14 +39,14 @@ void print_registration(const GlobalOptions& globals, const std::optional<Regist
     if (found) {
         object["claim"] = found->claim;
         if (!found->lock_key.empty()) object["lock_key"] = found->lock_key;
-        if (found->fifo_order) object["fifo_order"] = to_string(*found->fifo_order);
+        if (found->order) object["order"] = to_string(*found->order);
     }
     print_json(object);
 }
 
 void run_register(const GlobalOptions& globals, const RegisterCommand& command) {
     if ((command.show || command.remove) && !command.claim.empty())
-        throw UsageError("--show and --remove take no --claim, --key, --fifo or --fifo-order");
+        throw UsageError("--show and --remove take no --claim, --key or --order");
     const auto database = open_database(globals);
     detail::control::Schema schema(*database, globals.table);
     if (command.remove) {

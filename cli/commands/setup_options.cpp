@@ -13,13 +13,12 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command.add_option(
         "--key", lock_key_,
         "Advisory lock key, e.g. \"account-{queue}\". Default: one key per job");
-    command.add_flag(
-        "--fifo", fifo_, "Make all workers run each queue's jobs one at a time, in order");
     command
         .add_option(
-            "--fifo-order", fifo_order_,
-            "Whether a failed or dead job blocks its queue; implies --fifo. Default: strict")
-        ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}));
+            "--order", order_,
+            "Make all workers run the jobs of each partition key or queue one at a time, in order")
+        ->check(CLI::IsMember(
+            {"key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead", "queue-relaxed"}));
 }
 
 detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const {
@@ -27,14 +26,14 @@ detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const
     options.table = table;
     options.strategy = detail::control::parse_claim(claim_.value_or("")).value_or(options.strategy);
     options.lock_key = lock_key_.value_or("");
-    if (fifo_ || fifo_order_) options.fifo_order = parse_fifo_order(fifo_order_.value_or("strict"));
+    if (order_) options.order = parse_ordering(*order_).value();
     const bool advisory = options.strategy == ClaimStrategy::advisory;
     if (lock_key_ == "") throw UsageError("--key: the key is empty");
     if (lock_key_ && !advisory)
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
-    if (options.fifo_order && advisory)
+    if (order_ && advisory)
         throw UsageError(
-            "--fifo: the advisory strategy keeps no order; use --claim lease or --claim row-lock");
+            "--order: the advisory strategy keeps no order; use --claim lease or --claim row-lock");
     return options;
 }
 

@@ -8,16 +8,14 @@
 
 namespace rowq::cli {
 
-// --claim, --key, --fifo and --fifo-order.
+// --claim, --key and --order.
 class ClaimOptions {
 public:
     void add_to(CLI::App& command, const std::string& claim_help);
 
     [[nodiscard]] bool has_claim() const noexcept { return claim_.has_value(); }
     [[nodiscard]] bool needs_default_key() const { return claim_ == "advisory" && !lock_key_; }
-    [[nodiscard]] bool empty() const noexcept {
-        return !claim_ && !lock_key_ && !fifo_ && !fifo_order_;
-    }
+    [[nodiscard]] bool empty() const noexcept { return !claim_ && !lock_key_ && !order_; }
 
     // Fills in the defaults. Throws UsageError for an invalid combination.
     [[nodiscard]] detail::sql::InitOptions for_table(const std::string& table) const;
@@ -25,8 +23,7 @@ public:
 private:
     std::optional<std::string> claim_;
     std::optional<std::string> lock_key_;
-    std::optional<std::string> fifo_order_;
-    bool fifo_ = false;
+    std::optional<std::string> order_;
 };
 
 // --print and --lock-timeout.

@@ -117,24 +117,16 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     add("--key", command->lock_key,
         "Advisory lock key, e.g. \"account-{account}\". Default: as registered");
     work->add_flag(
-            "--fifo", command->fifo,
-            "Run the queue's jobs one at a time, in order, across all workers that use --fifo")
-        ->needs(exec);
-    work->add_flag(
-            "--fifo-all", options.fifo_all,
+            "--all-queues", options.all_queues,
             "Consume every queue of the table, each in order, up to --workers queues at a time")
         ->needs(exec);
-    work->add_flag(
-            "--ordered-by-key", options.ordered_by_key,
-            "Run the jobs of each partition key in order, across all workers that use this option")
-        ->needs(exec)
-        ->excludes("--fifo", "--fifo-all");
     work->add_option_function<std::string>(
-            "--fifo-order",
-            [&options](const std::string& name) { options.fifo_order = parse_fifo_order(name); },
-            "strict: a job that is backing off or dead blocks later ones. Implies --fifo unless\n"
-            "--ordered-by-key is given. Default: as the table is described, or else relaxed")
-        ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}))
+            "--order",
+            [&options](const std::string& name) { options.order = parse_ordering(name); },
+            "Which jobs run one after another. Default: that of the table, or else key-local")
+        ->check(CLI::IsMember(
+            {"none", "key-local", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
+             "queue-relaxed"}))
         ->needs(exec);
     add_fairness_options(*work, *exec, options);
     work->add_flag(

@@ -44,7 +44,7 @@ void watch_backlogs(
         auto& [table, options] = tables[work.route.table.name()];
         table = &work.route.table;
         options.refresh = refresh;
-        if (work.options.fifo_all) options.max_queues = 0;
+        if (work.options.all_queues) options.max_queues = 0;
         if (options.dead_letter.empty()) options.dead_letter = work.options.dead_letter;
     }
     for (const auto& [name, watched] : tables) listener.watch(*watched.first, watched.second);

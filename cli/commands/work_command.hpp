@@ -22,7 +22,6 @@ struct WorkCommand {
     std::chrono::milliseconds grace = std::chrono::seconds(30);
     std::optional<std::string> lock_key;
     bool drain = false;
-    bool fifo = false;
     LogFormat log_format = LogFormat::text;
     std::optional<http::Endpoint> listen;
     std::optional<std::chrono::milliseconds> backlog_refresh =

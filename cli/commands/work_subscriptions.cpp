@@ -17,32 +17,22 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void enable_fifo(detail::Description& description, std::optional<FifoOrder> order) {
-    try {
-        detail::set_fifo(description, order.value_or(description.fifo_order));
-    } catch (const Error& error) {
-        throw UsageError(fmt::format("--fifo: {}", error.text()));
-    }
-}
-
 std::vector<WorkSubscription> from_command_line(
     const GlobalOptions& globals, const WorkCommand& command) {
     const auto& options = command.options;
     if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
     if (command.lock_key && command.lock_key->empty()) throw UsageError("--key: the key is empty");
-    if (options.fifo_all && !command.queues.names.empty())
-        throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
+    if (options.all_queues && !command.queues.names.empty())
+        throw UsageError("--all-queues reads every queue: leave --queue out");
     auto description = describe(globals, command.lock_key.value_or(""));
-    if (command.fifo || options.fifo_all || (options.fifo_order && !options.ordered_by_key))
-        enable_fifo(description, options.fifo_order);
     if (options.max_attempts && options.dead_letter.empty() &&
         !detail::TableSpec(description).has_dead_state())
         throw UsageError(
             "--max-attempts needs --dead-letter, because the table has no failed_at column or dead status");
     std::vector<WorkSubscription> subscriptions;
     for (const auto& one : command.queues.options_of_each(options)) {
-        auto queue = one.fifo_all ? "" : resolve_queue(description, one.queue);
+        auto queue = one.all_queues ? "" : resolve_queue(description, one.queue);
         subscriptions.push_back(
             {{detail::Access::make<Table<void>>(description), std::move(queue)}, one});
     }
@@ -60,9 +50,8 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals, bool drain
     for (const auto& one : load_config(globals).subscriptions) {
         GlobalOptions with_table = globals;
         with_table.table = one.table;
-        if (one.options.fifo_all) {
+        if (one.options.all_queues) {
             auto description = describe(with_table);
-            enable_fifo(description, one.options.fifo_order);
             subscriptions.push_back(
                 {{detail::Access::make<Table<void>>(description), {}}, one.options});
         } else {
@@ -94,8 +83,8 @@ template <class Handler, class Codec>
 Subscription subscribe(
     Broker& broker, const WorkSubscription& work, const Handler& handler, const Codec& codec) {
     const auto& route = work.route;
-    return work.options.fifo_all ? broker.subscribe(route.table, fifo_all, handler, codec)
-                                 : broker.subscribe(route, handler, codec);
+    return work.options.all_queues ? broker.subscribe(route.table, all_queues, handler, codec)
+                                   : broker.subscribe(route, handler, codec);
 }
 
 Subscription subscribe(Broker& broker, const WorkSubscription& work, const ShellHandler& shell) {
@@ -166,9 +155,7 @@ void add_subscription(
     subscription.workers(options.workers).drain(command.drain).sql(options.sql);
     if (options.worker_pool) subscription.workers(*options.worker_pool, options.share);
     if (options.batch_wait) subscription.batch_wait(*options.batch_wait);
-    if (options.ordered_by_key)
-        subscription.ordered_by_key(options.fifo_order.value_or(FifoOrder::relaxed));
-    subscription.unordered_keys(options.unordered_keys);
+    if (options.order) subscription.order(*options.order);
     if (options.fair) subscription.fair(options.key_weights);
     if (options.lease) subscription.lease(*options.lease);
     if (options.poll_interval) subscription.poll_interval(*options.poll_interval);

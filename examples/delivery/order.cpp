@@ -6,7 +6,7 @@
 constexpr auto events = rowq::table("events")
                             .id("id", rowq::generated)
                             .queue("customer")
-                            .fifo(rowq::FifoOrder::strict)
+                            .order(rowq::Ordering::queue)
                             .locked_until("locked_until")
                             .payload("event");
 

@@ -10,7 +10,7 @@
 constexpr auto events = rowq::table("events")
                             .id("id", rowq::generated)
                             .queue("customer")
-                            .fifo(rowq::FifoOrder::strict)
+                            .order(rowq::Ordering::queue)
                             .payload("event");
 
 int main() {

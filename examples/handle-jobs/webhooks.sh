@@ -35,8 +35,7 @@ table = "outbox"
 post = "$url"
 secret_env = "WEBHOOK_SECRET"
 workers = 4
-ordered_by_key = true
-fifo_order = "strict"
+order = "key"
 TOML
 rowq --db sqlite:shop.db --config rowq.toml work --drain
 

@@ -34,7 +34,7 @@ struct JobTables {
 inline JobTables create_job_tables(rowq::Broker& broker) {
     return {
         .payments = rowq::create_standard_table(
-            broker, {.name = "payment_jobs", .fifo_order = rowq::FifoOrder::strict}),
+            broker, {.name = "payment_jobs", .order = rowq::Ordering::queue}),
         .jobs = rowq::create_standard_table(broker)};
 }
 

@@ -41,7 +41,7 @@ void add_workers(rowq::Broker& broker, const JobTables& tables, const Providers&
     // After five attempts a payment is dead. It blocks its customer until it is redriven or deleted.
     broker
         .subscribe(
-            tables.payments, rowq::fifo_all,
+            tables.payments, rowq::all_queues,
             [emails, pay = providers.pay](const Payment& payment, rowq::Tx& tx) {
                 record_payment(payment, pay(payment), tx, *emails);
             })

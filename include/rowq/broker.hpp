@@ -244,14 +244,14 @@ public:
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
-    /// Subscribes to every FIFO group of a fifo() table, including groups created later.
+    /// Subscribes to every queue of a table, including queues created later.
     ///
     /// Each group runs in order. Workers serve the groups round-robin, so none starves. The
     /// dead-letter queue is skipped. Delivery::queue() returns a job's group.
     ///
-    /// @throws Error `invalid_config` if the table lacks fifo(); otherwise as for a single queue.
+    /// @throws Error as for a single queue. start() throws `invalid_config` without order by queue.
     template <TableDescription TableType, class F, class C = std::nullptr_t>
-    Subscription subscribe(const TableType& table, FifoAll, F handler, C codec = {}) {
+    Subscription subscribe(const TableType& table, AllQueues, F handler, C codec = {}) {
         return add_all_groups(
             detail::Access::description(table), detail::is_row_mode(table),
             detail::make_handler(table, std::move(handler), std::move(codec)));

@@ -7,7 +7,7 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
-#include <rowq/fifo_order.hpp>
+#include <rowq/ordering.hpp>
 
 #include <chrono>
 #include <optional>
@@ -53,9 +53,9 @@ ROWQ_API MigrateResult migrate(Broker& broker, const MigrateOptions& options = {
 
 /// The settings on which all workers of a table must agree.
 struct Registration {
-    std::string claim;                        ///< "lease", "row-lock" or "advisory"
-    std::string lock_key = {};                ///< the template; empty unless `claim` is "advisory"
-    std::optional<FifoOrder> fifo_order = {}; ///< empty if FIFO is not required
+    std::string claim;                  ///< "lease", "row-lock" or "advisory"
+    std::string lock_key = {};          ///< the template; empty unless `claim` is "advisory"
+    std::optional<Ordering> order = {}; ///< empty if no FIFO groups are required
 
     /// Compares all members.
     bool operator==(const Registration&) const = default;

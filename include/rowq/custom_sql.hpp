@@ -25,7 +25,7 @@ struct CustomSql {
     ///
     /// Must return the id column under its name and use `{limit}`. `{due_jobs}` is a subquery for
     /// the queue's due rows. There is no `{id}`. rowq still locks and rechecks each row, and
-    /// ignores ids that it may not claim. Not for FIFO groups or ordered_by_key().
+    /// ignores ids that it may not claim. Not for FIFO groups.
     StringField claim = {};
 
     /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim.

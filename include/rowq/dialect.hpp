@@ -19,7 +19,7 @@ public:
     [[nodiscard]] virtual std::string statement(std::string text) const { return text; }
 
     /// Whether pg_try_advisory_lock() and related functions really lock. If not, rowq rejects the
-    /// advisory strategy, fifo() and ordered_by_key(). Default: true.
+    /// advisory strategy and FIFO groups. Default: true.
     [[nodiscard]] virtual bool has_advisory_locks() const { return true; }
 
     /// Whether LISTEN and NOTIFY work. If not, rowq polls for jobs from other processes. Default:

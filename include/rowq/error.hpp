@@ -14,23 +14,23 @@ namespace rowq {
 
 /// The category of an Error.
 enum class ErrorCode {
-    connect,            ///< cannot connect: bad URL or password, refused, or timed out
-    schema,             ///< a table, column or type is not as described
-    invalid_config,     ///< a table description or option is invalid
-    missing_driver,            ///< this build has no driver for the database
-    server_too_old,     ///< the message names the actual and the required version
-    already_subscribed, ///< a second subscription for the same queue in one broker
-    database,           ///< the database refused or failed a statement
-    lease_lost,         ///< the lease was taken over or released; nothing was changed
-    lock_lost,          ///< the row or advisory lock was lost; nothing was changed
-    batch_rolled_back,  ///< a batch was rolled back as a whole; nothing was changed
-    transaction_escaped,   ///< a Tx was moved from, or kept beyond its handler
-    listen,             ///< the LISTEN connection cannot receive notifications
-    publish,            ///< the database rejected a push; no job was written
-    header,             ///< the headers are not a JSON object
-    no_route,           ///< no route matches the name; see Routes
-    closed,             ///< the broker is stopped or destroyed, or has already started
-    not_found, ///< the job does not exist or has finished
+    connect,             ///< cannot connect: bad URL or password, refused, or timed out
+    schema,              ///< a table, column or type is not as described
+    invalid_config,      ///< a table description or option is invalid
+    missing_driver,      ///< this build has no driver for the database
+    server_too_old,      ///< the message names the actual and the required version
+    already_subscribed,  ///< a second subscription for the same queue in one broker
+    database,            ///< the database refused or failed a statement
+    lease_lost,          ///< the lease was taken over or released; nothing was changed
+    lock_lost,           ///< the row or advisory lock was lost; nothing was changed
+    batch_rolled_back,   ///< a batch was rolled back as a whole; nothing was changed
+    transaction_escaped, ///< a Tx was moved from, or kept beyond its handler
+    listen,              ///< the LISTEN connection cannot receive notifications
+    publish,             ///< the database rejected a push; no job was written
+    header,              ///< the headers are not a JSON object
+    no_route,            ///< no route matches the name; see Routes
+    closed,              ///< the broker is stopped or destroyed, or has already started
+    not_found,           ///< the job does not exist or has finished
 };
 
 /// Returns the enumerator's name, such as "lease_lost".

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/detail/api.hpp>
+#include <rowq/ordering.hpp>
 #include <rowq/value.hpp>
 
 #include <chrono>
@@ -55,7 +56,7 @@ struct JobInfo {
     std::optional<std::string> last_error = {}; ///< the message of the latest failure
     std::vector<RecordedFailure> errors = {};   ///< oldest first
     std::optional<std::string> worker = {};     ///< who runs the job, or ran it last
-    std::string kind = {}; ///< empty if the job has none
+    std::string kind = {};                      ///< empty if the job has none
 };
 
 /// One job with its whole row.
@@ -142,18 +143,15 @@ struct WorkerSubscription {
     std::size_t workers = 0; ///< how many handlers may run at once
     std::size_t busy = 0;    ///< how many of them cannot take a job now
     bool paused = false;     ///< has seen a pause and claims nothing
-    /// Empty without FIFO order; otherwise "relaxed", "strict" or "strict-skip-dead".
-    std::string fifo_order = {};
-    bool ordered_by_key = false;          ///< `fifo_order` applies to each partition key
+    Ordering order = Ordering::key_local; ///< the order that is in effect
     std::string dead_letter = {};         ///< see Subscription::dead_letter()
     std::string filter = {};              ///< the SQL conditions that its jobs must meet, if any
     std::string error = {};               ///< why its last claim failed; empty if it succeeded
     std::vector<RunningJob> running = {}; ///< at most 1,000, oldest first
     std::vector<Id> undecodable = {};     ///< at most 100 jobs that it could not decode and skips
-    bool unordered_keys = false;          ///< runs jobs with the same partition key side by side
     bool fair = false;                    ///< see Subscription::fair()
     std::string worker_pool = {};         ///< see SubscriptionHealth::worker_pool
-    std::vector<std::string> kinds = {}; ///< the kinds that it claims, with aliases; empty: all
+    std::vector<std::string> kinds = {};  ///< the kinds that it claims, with aliases; empty: all
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {

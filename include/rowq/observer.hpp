@@ -75,7 +75,8 @@ struct Event {
     /// Set in the events of a job after `started`. A batch's jobs each get the whole time.
     std::optional<std::chrono::microseconds> run_time = {};
     std::optional<std::chrono::microseconds> claim_time = {}; ///< how long a `claimed` took
-    std::string_view job_kind = {}; ///< the kind of job `job_id`; empty if it has none or is unknown
+    std::string_view job_kind =
+        {}; ///< the kind of job `job_id`; empty if it has none or is unknown
 };
 
 /// Returns the enumerator's name, such as "settled".

@@ -69,9 +69,9 @@ public:
     Receiver(Broker& broker, const TableType& table, std::string_view queue = {}, C codec = {})
         : core_(broker.subscribe(table, queue, &collect, std::move(codec))) {}
 
-    /// Subscribes to every FIFO group of a fifo() table.
+    /// Subscribes to every queue of a table with order by queue.
     template <TableDescription TableType>
-    Receiver(Broker& broker, const TableType& table, FifoAll all, C codec = {})
+    Receiver(Broker& broker, const TableType& table, AllQueues all, C codec = {})
         : core_(broker.subscribe(table, all, &collect, std::move(codec))) {}
 
     /// Returns the options, which may be set until the broker starts.

@@ -58,7 +58,7 @@ struct Schedule {
     std::optional<std::chrono::milliseconds> every = {};
 
     std::string queue = {};   ///< required if the table has a queue column; otherwise empty
-    std::string kind = {}; ///< see PushOptions::kind; empty: none
+    std::string kind = {};    ///< see PushOptions::kind; empty: none
     std::string payload = {}; ///< already encoded; at most 64 KiB, and may be binary
     std::optional<std::int64_t> priority = {};       ///< see PushOptions::priority
     std::map<std::string, std::string> headers = {}; ///< see PushOptions::headers

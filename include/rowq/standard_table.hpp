@@ -5,7 +5,7 @@
 #include <rowq/claim_strategy.hpp>
 #include <rowq/control.hpp>
 #include <rowq/detail/api.hpp>
-#include <rowq/fifo_order.hpp>
+#include <rowq/ordering.hpp>
 #include <rowq/table.hpp>
 
 #include <chrono>
@@ -23,18 +23,17 @@ struct StandardTableOptions {
     /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
     /// table is registered; see docs/claiming/keys.md.
     std::string lock_key = {};
-    /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy.
-    /// Default: no order.
-    std::optional<FifoOrder> fifo_order = {};
-    /// Adds an indexed `partition_key` column. It may be NULL, so it suits Subscription::fair() and
-    /// per-key limits, but not Subscription::ordered_by_key().
+    /// See Table::order(). Order by key adds a `partition_key` column that every push must fill.
+    Ordering order = Ordering::key_local;
+    /// Adds an indexed `partition_key` column that may be NULL, for Subscription::fair() and limits
+    /// per key.
     bool partition_key = false;
     bool keep_done = false; ///< adds `processed_at`, so that an ack keeps the row
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
     /// Has Citus distribute the table; see docs/databases/citus.md. Needs the lease strategy. Not
-    /// with `fifo_order` or `trigger`.
+    /// with FIFO groups or `trigger`.
     bool distributed = false;
     /// Adds the columns and the index for Publisher::push_unique(), also to an existing table. Not
     /// with `distributed`.
@@ -70,7 +69,7 @@ struct StandardTableOptions {
 /// @param lock_timeout See MigrateOptions::lock_timeout.
 /// @throws Error `invalid_config` as standard_table(), or if the table is registered with another
 ///   claim strategy, lock key or FIFO order; `schema`, before any change, if the existing table
-///   lacks a column that the options need; otherwise as migrate(). With `fifo_order`, missing
+///   lacks a column that the options need; otherwise as migrate(). With FIFO groups, missing
 ///   privileges on the control tables are an error too.
 /// @par Thread safety
 /// Safe to call from any thread.

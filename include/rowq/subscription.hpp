@@ -4,7 +4,7 @@
 #include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/detail/job_options.hpp>
-#include <rowq/fifo_order.hpp>
+#include <rowq/ordering.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/worker_pool.hpp>
 
@@ -45,9 +45,7 @@ struct SubscriptionOptions : JobOptions {
     std::chrono::milliseconds poll_interval{1'000};
     std::optional<Outcome> on_decode_error;
     bool drain = false;
-    bool ordered_by_key = false;
-    FifoOrder key_order = FifoOrder::relaxed;
-    bool unordered_keys = false;
+    std::optional<Ordering> order;
     bool fair = false;
     std::map<std::string, int> weights;
     CustomSql custom;
@@ -103,7 +101,7 @@ public:
 
     /// Sets the maximum number of jobs per call of a batch handler. One claim yields one batch.
     ///
-    /// With FIFO groups or ordered_by_key(), a batch holds the first jobs of up to 100 groups, each
+    /// With FIFO groups, a batch holds the first jobs of up to 100 groups, each
     /// in order. The jobs behind a group's first outcome other than ack() or drop() are released
     /// without using an attempt.
     ///
@@ -198,7 +196,7 @@ public:
     }
 
     /// Like keep_done(), for dead jobs, including cancelled ones. Cannot be combined with
-    /// dead_letter() or FifoOrder::strict.
+    /// dead_letter(), Ordering::key or Ordering::queue.
     Subscription& keep_dead(std::chrono::milliseconds age) {
         options_->keep_dead = age;
         return *this;
@@ -260,43 +258,22 @@ public:
         return *this;
     }
 
-    /// Runs each partition key's jobs in order across all brokers that enable this option, on any
-    /// host. A key's next job is claimed only after the previous one has finished.
-    ///
-    /// Requires a NOT NULL `partition_key` column and does not work with advisory locks. Default:
-    /// off; order is kept only within this broker.
-    Subscription& ordered_by_key(bool on = true) {
-        options_->ordered_by_key = on;
-        return *this;
-    }
-    /// Enables ordered_by_key() and sets whether later jobs of a key may overtake one that is
-    /// delayed, backing off or dead. All subscriptions to the queue must use the same order.
-    /// @param order Default: FifoOrder::relaxed.
-    Subscription& ordered_by_key(FifoOrder order) {
-        options_->key_order = order;
-        return ordered_by_key();
-    }
-
-    /// Lets jobs with the same partition key run side by side, in no particular order. Use it if the
-    /// key only names a tenant.
-    ///
-    /// Not with ordered_by_key() or Table::fifo(). Default: off; this broker runs
-    /// the jobs of a key one at a time.
-    Subscription& unordered_keys(bool on = true) {
-        options_->unordered_keys = on;
+    /// Overrides Table::order() for this subscription, for tables whose queues differ in order.
+    Subscription& order(Ordering ordering) {
+        options_->order = ordering;
         return *this;
     }
 
     /// Claims from the partition keys (tenants) that have due jobs in turn, so that the backlog of
-    /// one does not delay the others. Implies unordered_keys(), unless ordered_by_key() is set.
+    /// one does not delay the others. It turns Ordering::key_local into Ordering::none.
     /// Default: off.
     ///
     /// Priorities and due times order the jobs within each key. Jobs whose key is NULL count as one
     /// key. A batch holds the jobs of one key. Requires a `partition_key` column, and warns at
-    /// startup if it has no index. Not with Table::fifo() or CustomSql::claim.
+    /// startup if it has no index. Not with order by queue or CustomSql::claim.
     ///
     /// @param weights How many jobs or batches a key may start per turn, by the key's text: 1 to
-    ///   1,000. Other keys have the weight 1. Not with ordered_by_key().
+    ///   1,000. Other keys have the weight 1. Not with order by key.
     Subscription& fair(std::map<std::string, int> weights = {}) {
         options_->fair = true;
         options_->weights = std::move(weights);

@@ -5,8 +5,8 @@
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/error.hpp>
-#include <rowq/fifo_order.hpp>
 #include <rowq/isolation.hpp>
+#include <rowq/ordering.hpp>
 
 #include <string>
 #include <string_view>
@@ -23,12 +23,12 @@ struct Generated {
 /// Pass as the last argument for a column that the database fills: `.id("id", rowq::generated)`.
 inline constexpr Generated generated{};
 
-/// The type of rowq::fifo_all.
-struct FifoAll {
-    explicit FifoAll() = default;
+/// The type of rowq::all_queues.
+struct AllQueues {
+    explicit AllQueues() = default;
 };
 /// Pass to Broker::subscribe() instead of a queue name to consume every FIFO group.
-inline constexpr FifoAll fifo_all{};
+inline constexpr AllQueues all_queues{};
 
 namespace detail {
 
@@ -77,7 +77,8 @@ constexpr void check_second_role(std::string_view table, std::string_view name, 
         reject_column(table, name, "the column is named twice");
     const Role other = a == Role::header_column ? b : a;
     if (other != Role::id && other != Role::queue && other != Role::partition_key &&
-        other != Role::priority && other != Role::created_at && other != Role::kind && other != Role::data)
+        other != Role::priority && other != Role::created_at && other != Role::kind &&
+        other != Role::data)
         reject_column(
             table, name, "a header column cannot hold the payload, the headers or the job's state");
 }
@@ -107,20 +108,21 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
     column.generated = is_generated;
 }
 
-// The error for fifo() with lock_key(). It suggests a key that includes the queue column, because
+// The error for order by queue with lock_key(). It suggests a key that includes the queue column, because
 // that also runs a queue's jobs one at a time.
 inline constexpr const char* fifo_with_key =
-    "a lock key and fifo exclude each other: put the queue column into the key";
+    "a lock key and order by queue exclude each other: put the queue column into the key";
 
-constexpr void set_fifo(Description& d, FifoOrder order = FifoOrder::relaxed) {
+constexpr void set_order(Description& d, Ordering order) {
+    d.order = order;
+    if (!groups_by_queue(order)) return;
     const std::string_view table = d.table.view();
     bool has_queues = false;
     for (std::size_t i = 0; i < d.count; ++i) has_queues |= d.columns[i].role == Role::queue;
     if (!has_queues)
-        reject_table(table, "", "fifo", "fifo requires a queue column: declare it first");
-    if (d.lock_key.size > 0) reject_table(table, "", "fifo", fifo_with_key);
-    d.fifo = true;
-    d.fifo_order = order;
+        reject_table(
+            table, "", "order", "order by queue requires a queue column: declare it first");
+    if (d.lock_key.size > 0) reject_table(table, "", "order", fifo_with_key);
 }
 
 constexpr void set_isolation(Description& d, Isolation level) {
@@ -131,7 +133,7 @@ constexpr void set_isolation(Description& d, Isolation level) {
 
 constexpr void set_lock_key(Description& d, std::string_view text) {
     const std::string_view table = d.table.view();
-    if (d.fifo) reject_table(table, "", text, fifo_with_key);
+    if (groups_by_queue(d.order)) reject_table(table, "", text, fifo_with_key);
     if (text.empty()) reject_table(table, "", text, "a lock key cannot be empty");
     if (d.lock_key.size > 0) reject_table(table, "", text, "the lock key is given twice");
     if (!d.lock_key.fits(text))
@@ -253,17 +255,12 @@ public:
         return with(detail::Role::kind, column, true);
     }
 
-    /// Makes each queue a FIFO group: its jobs run one at a time, in claim order, across all
-    /// brokers that use fifo().
-    ///
-    /// While a job of a group is in flight, it blocks the rest. Call after queue().
-    /// Cannot be combined with lock_key().
-    ///
-    /// @param order Whether later jobs may overtake one that is delayed, backing off or dead. All
-    ///   subscriptions to the table must use the same order.
-    [[nodiscard]] constexpr Table fifo(FifoOrder order = FifoOrder::relaxed) const {
+    /// Sets which jobs run one after another. All subscriptions to a queue must use the same order,
+    /// which register_table() enforces for FIFO groups. The last call counts.
+    /// @param ordering For order by queue, call queue() first. Default: Ordering::key_local.
+    [[nodiscard]] constexpr Table order(Ordering ordering) const {
         Table next = *this;
-        detail::set_fifo(next.description_, order);
+        detail::set_order(next.description_, ordering);
         return next;
     }
 
@@ -271,7 +268,7 @@ public:
     /// and advisory claims always use READ COMMITTED. Call at most once.
     ///
     /// @param level PostgreSQL lacks read_uncommitted, and SQLite has only serializable. On a
-    ///   server, fifo() with row locks requires read_committed. Default: read_committed, except that
+    ///   server, FIFO groups with row locks require read_committed. Default: read_committed, except that
     ///   handlers with a Tx& under row locks on PostgreSQL use `default_transaction_isolation`.
     [[nodiscard]] constexpr Table isolation(Isolation level) const {
         Table next = *this;
@@ -425,10 +422,10 @@ public:
 
     /// Sets the partition key column. Within one broker's subscription, jobs with equal keys run
     /// one at a time in claim order, while different keys run in parallel.
-    /// Subscription::unordered_keys() and Subscription::fair() turn that order off.
+    /// order() chooses another order.
     ///
     /// Keys of any type are compared as text. A job with a NULL key waits for no other job. In row
-    /// mode, also pass the member. With fifo(), the key serves only limits and handlers.
+    /// mode, also pass the member. With order by queue, the key serves only limits and handlers.
     [[nodiscard]] constexpr Table partition_key(std::string_view column) const {
         static_assert(
             !row_mode,

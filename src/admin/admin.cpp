@@ -275,7 +275,8 @@ bool has_pause(control::SharedState& shared, const std::optional<std::string>& q
 }
 
 // These do not touch the job table, so they work while a migration has it locked.
-bool pause(db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
+bool pause(
+    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
     check_pausable(table, queue);
     auto shared = require_shared_state(database, table, "pausing a queue");
     const bool was_paused = has_pause(shared, queue);
@@ -283,7 +284,8 @@ bool pause(db::Database& database, const TableSpec& table, const std::optional<s
     return !was_paused;
 }
 
-bool resume(db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
+bool resume(
+    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
     check_pausable(table, queue);
     auto shared = require_shared_state(database, table, "resuming a queue");
     if (queue && has_pause(shared, std::nullopt))

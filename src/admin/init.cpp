@@ -46,6 +46,9 @@ sql::InitOptions check_created(db::Database& database, sql::InitOptions options)
         if (!has(column.name) && std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
+    if (const auto* key = catalog.find("partition_key");
+        groups_by_key(options.order) && key != nullptr && key->nullable)
+        difference = "order by key needs its partition_key column to be NOT NULL";
     if (options.bucket && !existing.bucket) difference = "it is not a distributed table";
     if (options.strategy != ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
@@ -86,7 +89,10 @@ bool init(
         !sql::index_advice(dialect, table, schema.job_table_catalog()).empty())
         add_missing(schema, sql::required_indexes_ddl(dialect, table));
     if (options.unique_keys && !table.bucketed())
-        add_missing(schema, sql::unique_key_ddl({dialect, table, schema.job_table_catalog()}));
+        add_missing(
+            schema,
+            sql::unique_key_ddl(
+                {dialect, TableSpec(sql::init_description(adapted)), schema.job_table_catalog()}));
     return catalog.columns.empty();
 }
 
@@ -103,7 +109,9 @@ bool is_initialized(
     return registered ==
                control::registration_of(control::with_registered_key(table, registered)) &&
            sql::index_advice(dialect, table, catalog).empty() &&
-           (!options.unique_keys || sql::find_unique_index({dialect, table, catalog}) != nullptr);
+           (!options.unique_keys ||
+            sql::find_unique_index({dialect, TableSpec(sql::init_description(options)), catalog}) !=
+                nullptr);
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is
@@ -127,7 +135,7 @@ InitResult finish_init(
             control::register_table(schema, TableSpec(sql::init_description(options)));
         }
     } catch (const Error& error) {
-        if (error.cause() != ErrorCause::permission_denied || options.fifo_order) throw;
+        if (error.cause() != ErrorCause::permission_denied || has_groups(options.order)) throw;
         result.warning = fmt::format(
             "cannot register the table, so give all workers the same settings: {}", error.what());
     }
@@ -164,16 +172,20 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         options.lock_key.empty() || options.claim == ClaimStrategy::advisory,
         "only the advisory strategy has a lock key: set claim to ClaimStrategy::advisory");
     require(
-        !options.distributed || (options.claim == ClaimStrategy::lease && !options.fifo_order &&
-                                 !options.trigger && !options.unique_keys),
-        "a distributed table needs the lease strategy, and can have no fifo_order, trigger or unique_keys");
+        options.claim != ClaimStrategy::advisory || !groups_by_key(options.order),
+        "the advisory strategy keeps no order: choose leases or row locks");
+    require(
+        !options.distributed ||
+            (options.claim == ClaimStrategy::lease && !detail::has_groups(options.order) &&
+             !options.trigger && !options.unique_keys),
+        "a distributed table needs the lease strategy, and can have no FIFO groups, trigger or unique_keys");
     return {
         .table = options.name,
         .strategy = options.claim,
         .lock_key = options.lock_key,
         .notify_trigger = options.trigger,
         .keep_done = options.keep_done,
-        .fifo_order = options.fifo_order,
+        .order = options.order,
         .partition_key = options.partition_key,
         .bucket = options.distributed,
         .distributed = options.distributed,

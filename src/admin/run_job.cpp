@@ -35,14 +35,16 @@ private:
 
 // False for the reasons that concern other workers, or the time at which they would get to the job.
 bool prevents_claim(const Reason& reason) {
-    constexpr std::array harmless{"ready", "not_due", "backing_off", "undecodable", "jobs_ahead",
-        "no_worker", "unknown_kind", "workers_busy", "worker_filter", "behind_partition_key",
+    constexpr std::array harmless{
+        "ready",         "not_due",      "backing_off",  "undecodable",   "jobs_ahead",
+        "no_worker",     "unknown_kind", "workers_busy", "worker_filter", "behind_partition_key",
         "claims_failing"};
     return std::ranges::count(harmless, reason.code) == 0;
 }
 
 std::string not_run_text(const Reason& reason) {
-    return "cannot run the job now. " + reason.message + (reason.fix.empty() ? "" : " ") + reason.fix;
+    return "cannot run the job now. " + reason.message + (reason.fix.empty() ? "" : " ") +
+           reason.fix;
 }
 
 // A job that is missing, finished or outside the queue is not worth waiting for.
@@ -56,7 +58,10 @@ void require_unfinished(const Explanation& found) {
 class JobRun {
 public:
     JobRun(Broker& broker, const TableSpec& table, Id id, WaitPolicy policy)
-        : core_(Access::core(broker)), source_(broker, table, {}), id_(std::move(id)), policy_(policy) {}
+        : core_(Access::core(broker)),
+          source_(broker, table, {}),
+          id_(std::move(id)),
+          policy_(policy) {}
 
     std::optional<Outcome> run() {
         const broker::SignalGuard guard(core_.stop_requested().descriptor());
@@ -85,7 +90,8 @@ private:
         for (auto config : core_.subscriptions()) {
             auto& options = *config.options;
             if (options.inbox || (config.queue != job.queue && !config.table.all_groups()) ||
-                !consume::JobPolicies(config.table, options, config.handler, {}).has_handler_for(content))
+                !consume::JobPolicies(config.table, options, config.handler, {})
+                     .has_handler_for(content))
                 continue;
             config.only_job = job.id;
             options.max_in_flight = 1;
@@ -123,12 +129,19 @@ private:
         require_unfinished(found);
         const auto known = std::ranges::find_if(found.reasons, prevents_claim);
         if (known == found.reasons.end() && !observer_->found_nothing) return;
-        const Reason reason = known != found.reasons.end() ? *known
-            : Reason{"unclaimable", "It is locked, is not next in its group, or does not meet the subscription's filter."};
+        const Reason reason =
+            known != found.reasons.end()
+                ? *known
+                : Reason{
+                      "unclaimable",
+                      "It is locked, is not next in its group, or does not meet the subscription's filter."};
         if (policy_ == WaitPolicy::nowait)
-            throw Error(ErrorCode::database, not_run_text(reason), {.cause = ErrorCause::lock_not_available});
+            throw Error(
+                ErrorCode::database, not_run_text(reason),
+                {.cause = ErrorCause::lock_not_available});
         if (std::exchange(has_reported_, true)) return;
-        const auto text = fmt::format("waiting for job {}. {}", rowq::to_string(id_), reason.message);
+        const auto text =
+            fmt::format("waiting for job {}. {}", rowq::to_string(id_), reason.message);
         observer_->on({.kind = Event::Kind::warning, .job_id = &id_, .text = text});
     }
 
@@ -154,7 +167,9 @@ namespace rowq {
 std::optional<Outcome> Broker::run_job(const Id& id, WaitPolicy policy) {
     core_->process().check("broker");
     const auto all = core_->subscriptions();
-    const auto other_table = [&](const auto& one) { return one.table.name() != all[0].table.name(); };
+    const auto other_table = [&](const auto& one) {
+        return one.table.name() != all[0].table.name();
+    };
     if (all.empty() || std::ranges::any_of(all, other_table))
         throw Error(
             ErrorCode::invalid_config,

@@ -35,7 +35,8 @@ struct Target {
 class Source {
 public:
     Source(Broker& broker, TableSpec table, AdminOptions options);
-    Source(Broker& broker, const Description& table, AdminOptions options) : Source(broker, TableSpec(table), std::move(options)) {}
+    Source(Broker& broker, const Description& table, AdminOptions options)
+        : Source(broker, TableSpec(table), std::move(options)) {}
 
     // Throws `closed` if the broker is gone. Does not connect.
     [[nodiscard]] std::shared_ptr<db::Database> database() const;

@@ -38,7 +38,9 @@ constexpr std::chrono::microseconds max_wait_in_slot = 200ms;
 
 constexpr std::size_t jobs_per_bucket_search = 100;
 
-bool reads_every_queue(const TableSpec& table) { return table.all_groups() && !table.ordered_by_key(); }
+bool reads_every_queue(const TableSpec& table) {
+    return table.all_groups() && !table.ordered_by_key();
+}
 
 // Whether the subscription can name the keys of a claim. Otherwise the order or a custom query does.
 bool chooses_keys(const claim::Queue& queue) { return queue.key_plans.has_value(); }

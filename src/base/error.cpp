@@ -39,14 +39,23 @@ std::string full_text(std::string_view text, const Error::Details& details) {
 
 std::string_view to_string(ErrorCode code) noexcept {
     static constexpr std::array<std::string_view, 16> names{
-        "connect",          "schema",
-        "invalid_config",   "missing_driver",
-        "server_too_old",   "already_subscribed",
-        "database",         "lease_lost",
-        "lock_lost",        "batch_rolled_back",
-        "transaction_escaped", "listen",
-        "publish",          "header",
-        "no_route",         "closed", "not_found"};
+        "connect",
+        "schema",
+        "invalid_config",
+        "missing_driver",
+        "server_too_old",
+        "already_subscribed",
+        "database",
+        "lease_lost",
+        "lock_lost",
+        "batch_rolled_back",
+        "transaction_escaped",
+        "listen",
+        "publish",
+        "header",
+        "no_route",
+        "closed",
+        "not_found"};
     return names.at(static_cast<std::size_t>(code));
 }
 

@@ -1,9 +1,9 @@
 // The text forms of the public enumerators, counts, ids and rates.
 #include <rowq/admin.hpp>
-#include <rowq/fifo_order.hpp>
 #include <rowq/health.hpp>
 #include <rowq/isolation.hpp>
 #include <rowq/limit.hpp>
+#include <rowq/ordering.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/unique.hpp>
 #include <rowq/value.hpp>
@@ -68,14 +68,19 @@ std::string to_string(const Count& count) {
     return count.accuracy == Count::Accuracy::estimate ? "~" + number : number;
 }
 
-std::string_view to_string(FifoOrder order) noexcept {
-    static constexpr std::array<std::string_view, 3> names{"relaxed", "strict", "strict-skip-dead"};
-    return names.at(static_cast<std::size_t>(order));
+namespace {
+constexpr std::array ordering_names{
+    "none"sv,  "key-local"sv,       "key"sv,          "key-skip-dead"sv, "key-relaxed"sv,
+    "queue"sv, "queue-skip-dead"sv, "queue-relaxed"sv};
+} // namespace
+
+std::string_view to_string(Ordering order) noexcept {
+    return ordering_names.at(static_cast<std::size_t>(order));
 }
 
-std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept {
-    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict, FifoOrder::strict_skip_dead}) {
-        if (to_string(order) == name) return order;
+std::optional<Ordering> parse_ordering(std::string_view name) noexcept {
+    for (std::size_t i = 0; i < ordering_names.size(); ++i) {
+        if (ordering_names.at(i) == name) return static_cast<Ordering>(i);
     }
     return std::nullopt;
 }

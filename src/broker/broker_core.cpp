@@ -157,8 +157,6 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     };
     if (state_ != State::starting)
         reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
-    if (config.table.all_groups() && !config.table.fifo())
-        reject("fifo_all requires a FIFO table: add fifo() to the table's description");
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
         reject("the table has a queue column: specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
@@ -226,8 +224,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer, *monitor_, *settler_, runtime_, threads_,
-            idle_workers_, [this] { stop_if_drained(); },
+            *options_.observer, *monitor_, *settler_, runtime_, threads_, idle_workers_,
+            [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
         pools.get_or_create(config.options->worker_pool));
     consumer->reporter().report({.kind = Event::Kind::opened});
@@ -243,7 +241,10 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::running ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
-    for (const auto& config : subscriptions_) apply_max_in_flight(config);
+    for (auto& config : subscriptions_) {
+        if (config.options->order) config.table.set_ordering(*config.options->order);
+        apply_max_in_flight(config);
+    }
     connections_ = 0;
     add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;

@@ -58,7 +58,8 @@ public:
     using Time = std::chrono::steady_clock::time_point;
 
     // `consumers` is not empty, and outlives the agent.
-    LimitAgent(std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names);
+    LimitAgent(
+        std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names);
 
     // Reads the directives, and in the same round trip the limits, which it applies. Throws what
     // SharedState::directives() throws.

@@ -80,7 +80,8 @@ bool is_standard_table(const sql::Catalog& catalog) {
 }
 
 // The server would round to the nearest step, but leases and delays must be rounded up.
-void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table) {
+void apply_time_precision(
+    const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table) {
     for (const Role role : {Role::locked_until, Role::due_at}) {
         if (!table.has(role)) continue;
         std::chrono::microseconds step{1};
@@ -107,8 +108,7 @@ Planned plan_queue(
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));
-    if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);
-    if (request.options.unordered_keys) table.use_unordered_keys();
+    if (groups_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
     // Ordered keys take turns anyway.
     if (request.options.fair && !table.fifo()) table.make_fair();
     if (can_guard_leases(database, table)) table.guard_leases();

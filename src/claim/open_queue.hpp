@@ -16,7 +16,8 @@ struct Opened {
 [[nodiscard]] bool is_standard_table(const sql::Catalog& catalog);
 
 // Records the precision of the lease and due_at columns, which must be in `catalog`.
-void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table);
+void apply_time_precision(
+    const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table);
 
 // Copies the subscription's options that affect the startup checks into `request.table`.
 void apply_options(const sql::Dialect& dialect, preflight::Request& request);

@@ -96,8 +96,10 @@ SchedulerConfig scheduler_config(
         .terms = terms,
         .poll_interval = options.poll_interval,
         .poison =
-            {.attempt_limits = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
-                                 ? std::set<int>() : limits,
+            {.attempt_limits =
+                 strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
+                     ? std::set<int>()
+                     : limits,
              .has_crash_marker = queue.table.has_crash_marker(),
              .window = 1min + 2 * queue.lease},
         .seed = std::random_device{}()};
@@ -124,9 +126,7 @@ Consumer::Consumer(
           {queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks()})),
       admission_(queue_, *claims_, context_.runtime, pool != nullptr, claim_callbacks().error),
       delivery_history_(queue_, !queue_.table.attempt_limits().empty(), reporter_),
-      policy_(
-          queue_, config, delivery_history_, supervisor_, reporter_,
-          shutdown_.get_token()),
+      policy_(queue_, config, delivery_history_, supervisor_, reporter_, shutdown_.get_token()),
       completer_(
           queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),
       pool_(std::move(pool)),

@@ -82,7 +82,8 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
     return std::chrono::steady_clock::now() - start;
 }
 
-Executor::MiddlewareResult Executor::call_middleware(const JobPolicy& policy, std::span<Execution* const> executions) const {
+Executor::MiddlewareResult Executor::call_middleware(
+    const JobPolicy& policy, std::span<Execution* const> executions) const {
     HandleCall call{queue_.table.name(), queue_.subscription()};
     for (const auto* execution : executions) {
         const auto& job = execution->job->content;

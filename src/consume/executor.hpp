@@ -46,7 +46,8 @@ private:
         std::exception_ptr absorbed; // the handler's exception, if it threw one
     };
 
-    [[nodiscard]] MiddlewareResult call_middleware(const JobPolicy& policy, std::span<Execution* const> executions) const;
+    [[nodiscard]] MiddlewareResult call_middleware(
+        const JobPolicy& policy, std::span<Execution* const> executions) const;
     void call_handler(const JobPolicy& policy, std::span<Execution* const> executions) const;
     void call_batch(std::span<Execution* const> executions) const;
 

@@ -40,7 +40,8 @@ std::size_t fingerprint_of(const Content& content) {
 } // namespace
 
 Job::Job(
-    std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table, std::weak_ptr<Completer> completer)
+    std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table,
+    std::weak_ptr<Completer> completer)
     : DeliveryState(std::move(held->content)),
       ScheduledJob(content, content.lease_expired, held->place > 0),
       completer_(std::move(completer)),

@@ -74,9 +74,8 @@ private:
 } // namespace
 
 OutcomePolicy::OutcomePolicy(
-    const claim::Queue& queue, const SubscriptionConfig& config,
-    DeliveryHistory& delivery_history, const JobSupervisor& supervisor, const Reporter& reporter,
-    std::stop_token shutdown)
+    const claim::Queue& queue, const SubscriptionConfig& config, DeliveryHistory& delivery_history,
+    const JobSupervisor& supervisor, const Reporter& reporter, std::stop_token shutdown)
     : queue_(queue),
       options_(*config.options),
       policies_(config.policies),
@@ -130,7 +129,8 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
             "the job was not run, because max_attempts is used up; crashes also use attempts");
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
-        const auto outcome = policies_.of(job.content).after_failure(job.attempt(), random_jitter());
+        const auto outcome =
+            policies_.of(job.content).after_failure(job.attempt(), random_jitter());
         return not_run(
             without_running(job, outcome), "the database rejected the job's last settlement, "
                                            "so the job was postponed without being run");
@@ -144,8 +144,8 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 bool OutcomePolicy::has_no_attempt_left(const Job& job, int attempt) const {
     const auto& policy = policies_.of(job.content);
     if (!policy.max_attempts || attempt <= *policy.max_attempts) return false;
-    return !policy.has_default_limit || attempt - 1 == policy.max_attempts ||
-           job.lease_expired() || attempt > job.attempt();
+    return !policy.has_default_limit || attempt - 1 == policy.max_attempts || job.lease_expired() ||
+           attempt > job.attempt();
 }
 
 // The next holder of a job looks for requests if the row shows an earlier attempt. A job that ran
@@ -270,8 +270,7 @@ Decision OutcomePolicy::after_outcome(
     }
     const bool asked_for_retry = is_retry(outcome);
     outcome = policies_.of(job.content).capped(outcome, job.attempt());
-    if (has_delay(outcome) && !queue_.table.has(Role::due_at) &&
-        !warned_no_due_at_.exchange(true))
+    if (has_delay(outcome) && !queue_.table.has(Role::due_at) && !warned_no_due_at_.exchange(true))
         reporter_.warn("the table has no due_at column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
     Decision decision{outcome, Reason::normal, queue_.due_time(outcome.delay())};
@@ -331,7 +330,8 @@ Decision OutcomePolicy::after_handler_failure(
     std::optional<std::runtime_error> timeout;
     if (job.timed_out())
         timeout.emplace(fmt::format(
-            "timed out after {} ms: {}", policies_.of(job.content).timeout.value().count(), thrown.what()));
+            "timed out after {} ms: {}", policies_.of(job.content).timeout.value().count(),
+            thrown.what()));
     const std::exception& error = timeout ? *timeout : thrown;
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
@@ -363,12 +363,13 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
     using namespace std::chrono_literals;
     const auto& policy = policies_.of(job.content);
     Decision decision;
-    if (const auto outcome =
-            decode_error_outcome(queue_.table, options_, policy.after_failure(job.attempt(), random_jitter())))
+    if (const auto outcome = decode_error_outcome(
+            queue_.table, options_, policy.after_failure(job.attempt(), random_jitter())))
         decision = after_outcome(job, without_commit(job, *outcome), false, &error);
     else
         delivery_history_.skip(
-            job, std::clamp<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(policy.backoff.max), 1s, 24h));
+            job, std::clamp<std::chrono::milliseconds>(
+                     std::chrono::ceil<std::chrono::milliseconds>(policy.backoff.max), 1s, 24h));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},
         &job);

@@ -64,7 +64,8 @@ void QueueInspector::report_unknown_kinds(const query::Inputs& inputs) {
     for (const auto& value : found.values) {
         const auto kind = on_one_line(shortened(as_text(value).value_or(""), max_length));
         std::unique_lock lock(mutex_);
-        if (reported_kinds_.size() == max_reported || !reported_kinds_.insert(kind).second) continue;
+        if (reported_kinds_.size() == max_reported || !reported_kinds_.insert(kind).second)
+            continue;
         lock.unlock();
         reporter_.warn(fmt::format(
             "this worker has no handler for jobs {}, so they wait for one that has; if the kind "
@@ -102,7 +103,7 @@ void QueueInspector::report_dead_heads(const query::Inputs& inputs) {
 void QueueInspector::warn_blocked(const Id& head, const std::string& group) const {
     const auto text = on_one_line(fmt::format(
         "FIFO group \"{}\" is blocked by dead job {}, so its later jobs do not run: redrive or "
-        "delete that job, or use the order strict-skip-dead",
+        "delete that job, or use the order key-skip-dead or queue-skip-dead",
         queue_.table.all_groups() ? group : queue_.name, rowq::to_string(head)));
     reporter_.report({.kind = Event::Kind::warning, .job_id = &head, .text = text});
 }

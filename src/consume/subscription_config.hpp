@@ -20,7 +20,7 @@ struct SubscriptionConfig {
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
     claim::EffectSources effects = {};
-    JobPolicies policies = {}; // set by start()
+    JobPolicies policies = {};       // set by start()
     std::optional<Id> only_job = {}; // see Broker::run_job()
 
     // How messages refer to the subscription.

@@ -1,6 +1,7 @@
 #include "control/heartbeat.hpp"
 
 #include "base/json_object.hpp"
+#include "table/description.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -59,9 +60,9 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("busy", one.busy);
     put("worker_pool", one.worker_pool);
     put("paused", one.paused);
-    put("fifo_order", one.fifo_order);
-    put("ordered_by_key", one.ordered_by_key);
-    put("unordered_keys", one.unordered_keys);
+    if (has_groups(one.order)) put("fifo_order", to_string(fifo_order_of(one.order)));
+    put("ordered_by_key", groups_by_key(one.order));
+    put("unordered_keys", one.order == Ordering::none);
     put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
@@ -91,9 +92,11 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("busy", one.busy);
     get("worker_pool", one.worker_pool);
     get("paused", one.paused);
-    get("fifo_order", one.fifo_order);
-    get("ordered_by_key", one.ordered_by_key);
-    get("unordered_keys", one.unordered_keys);
+    if (const auto order = parse_fifo_order(object.value("fifo_order", "")))
+        one.order =
+            object.value("ordered_by_key", false) ? key_ordering(*order) : queue_ordering(*order);
+    else if (object.value("unordered_keys", false))
+        one.order = Ordering::none;
     get("fair", one.fair);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);

@@ -52,14 +52,16 @@ claim::Ending ending_of(sql::CancelEffect effect) noexcept {
 }
 
 QueueCanceller::QueueCanceller(
-    const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect, db::RunOptions limits)
+    const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
+    db::RunOptions limits)
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
       canceller_(queue.database, view_, effect, limits) {}
 
 JobCanceller::JobCanceller(
-    db::Database& database, const sql::JobView& view, sql::CancelEffect effect, db::RunOptions limits)
+    db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
+    db::RunOptions limits)
     : database_(database),
       t_(view.t),
       effect_(effect),

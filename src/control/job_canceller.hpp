@@ -56,7 +56,8 @@ class QueueCanceller {
 public:
     // `table` is the description that the subscription was given.
     QueueCanceller(
-        const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect, db::RunOptions limits);
+        const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
+        db::RunOptions limits);
     QueueCanceller(const QueueCanceller&) = delete;
     QueueCanceller& operator=(const QueueCanceller&) = delete;
 

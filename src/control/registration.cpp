@@ -20,7 +20,7 @@ Registration registration_of(const TableSpec& table) {
     Registration settings{std::string(claim_names.at(static_cast<std::size_t>(table.strategy())))};
     for (const auto& part : table.lock_key())
         settings.lock_key += part.is_column ? fmt::format("{{{}}}", part.text) : part.text;
-    if (table.fifo()) settings.fifo_order = table.fifo_order();
+    if (has_groups(table.ordering())) settings.order = table.ordering();
     return settings;
 }
 
@@ -49,10 +49,9 @@ std::string summary(const Registration& settings) {
     if (!settings.lock_key.empty())
         return fmt::format(
             "the {} strategy and lock key \"{}\"", settings.claim, settings.lock_key);
-    if (!settings.fifo_order)
-        return fmt::format("the {} strategy and no FIFO order", settings.claim);
+    if (!settings.order) return fmt::format("the {} strategy and no FIFO order", settings.claim);
     return fmt::format(
-        "the {} strategy and FIFO order {}", settings.claim, to_string(*settings.fifo_order));
+        "the {} strategy and the order {}", settings.claim, to_string(*settings.order));
 }
 
 std::string command_for(std::string_view subcommand, std::string_view table) {
@@ -62,7 +61,7 @@ std::string command_for(std::string_view subcommand, std::string_view table) {
 std::string replace_command(std::string_view table, const Registration& wanted) {
     std::string command = command_for("register", table) + " --claim " + wanted.claim;
     if (!wanted.lock_key.empty()) command += " --key " + shell_word(wanted.lock_key);
-    if (wanted.fifo_order) command.append(" --fifo-order ").append(to_string(*wanted.fifo_order));
+    if (wanted.order) command.append(" --order ").append(to_string(*wanted.order));
     return command + " --replace";
 }
 

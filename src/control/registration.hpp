@@ -14,12 +14,13 @@ namespace rowq::detail::control {
 // for the registered key if that is a default one.
 inline constexpr std::string_view plain_lock_key = "{id}";
 [[nodiscard]] bool is_default_lock_key(std::string_view key) noexcept;
-[[nodiscard]] TableSpec with_registered_key(TableSpec table, const std::optional<Registration>& registered);
+[[nodiscard]] TableSpec with_registered_key(
+    TableSpec table, const std::optional<Registration>& registered);
 
 // Parses Registration::claim. Empty for an unknown name.
 [[nodiscard]] std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept;
 
-// For example, "the lease strategy and FIFO order strict".
+// For example, "the lease strategy and the order queue".
 [[nodiscard]] std::string summary(const Registration& settings);
 
 // A shell command line, such as "rowq migrate --table jobs".

@@ -21,13 +21,15 @@ std::optional<Registration> decode_registration(
     const auto order = as_text(rows.at(0, 2));
     Registration found{
         as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
-        parse_fifo_order(order.value_or(""))};
+        parse_ordering(order.value_or(""))};
+    if (const auto of_queues = parse_fifo_order(order.value_or("")))
+        found.order = queue_ordering(*of_queues);
     if (found.claim.ends_with(sql::unique_keys_mark))
         found.claim.resize(found.claim.size() - sql::unique_keys_mark.size());
     const auto strategy = parse_claim(found.claim);
     const bool advisory = strategy == ClaimStrategy::advisory;
     if (!strategy || advisory == found.lock_key.empty() ||
-        (order && (advisory || !found.fifo_order)))
+        (order && (advisory || !has_groups(found.order.value_or(Ordering::none)))))
         throw Error(
             ErrorCode::schema,
             fmt::format(
@@ -198,7 +200,7 @@ preflight::Findings RegistrationCheck::check(const TableSpec& table) {
         const auto error = conflict_error(table.name(), *registered, wanted);
         return {Finding{error.code(), error.text()}};
     }
-    if (std::exchange(warned_of_fifo, true)) return {};
+    if (!table.fifo() || std::exchange(warned_of_fifo, true)) return {};
     return {Finding{
         ErrorCode::invalid_config,
         "the table is registered without FIFO order, so other workers are free to ignore the order",

@@ -170,8 +170,9 @@ void check_schedule(const Schedule& schedule) {
         "the jobs for all missed runs would overlap: allow overlap, or choose another policy for "
         "missed runs");
     require_of_schedule(
-        is_text_id(schedule.queue) && is_text_id(schedule.kind) && is_text_id(schedule.partition_key.value_or("")) &&
-            is_all_text(schedule.headers) && is_all_text(schedule.columns),
+        is_text_id(schedule.queue) && is_text_id(schedule.kind) &&
+            is_text_id(schedule.partition_key.value_or("")) && is_all_text(schedule.headers) &&
+            is_all_text(schedule.columns),
         "a schedule's queue, kind, headers, partition key and columns must be UTF-8 without zero bytes");
     require_of_schedule(
         !schedule.headers.contains(schedule_header) &&

@@ -72,7 +72,8 @@ StoredSchedule to_stored_schedule(std::span<const Value> row) {
 
 } // namespace
 
-ScheduleStore::ScheduleStore(db::Database& database, std::string_view job_table, db::RunOptions limits)
+ScheduleStore::ScheduleStore(
+    db::Database& database, std::string_view job_table, db::RunOptions limits)
     : database_(database), limits_(limits), schema_(database, job_table) {}
 
 control::TableAccess ScheduleStore::locate() {

@@ -57,7 +57,9 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     reject_if(
         !table_.has(Role::queue) && !schedule.queue.empty(),
         "the table's description has no queue column: leave the queue out");
-    reject_if(!schedule.kind.empty() && !table_.has(Role::kind), preflight::missing_kind_column(dialect_, table_));
+    reject_if(
+        !schedule.kind.empty() && !table_.has(Role::kind),
+        preflight::missing_kind_column(dialect_, table_));
     reject_if(
         schedule.priority && !table_.has(Role::priority),
         "the table's description has no priority column: leave the priority out");

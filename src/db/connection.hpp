@@ -42,9 +42,9 @@ public:
 
 // Transaction control and timeouts for one run (a list of statements that are sent together).
 struct Frame {
-    bool begin = false;  // open a transaction first
-    bool commit = false; // commit after the last call
-    RunOptions limits = {};  // `lock` and `isolation` apply only with `begin`
+    bool begin = false;     // open a transaction first
+    bool commit = false;    // commit after the last call
+    RunOptions limits = {}; // `lock` and `isolation` apply only with `begin`
     // If set, the statements wait for other sessions' locks without a time limit, and this observer
     // is notified while they do. The statement timeout still limits other delays, and the shutdown
     // deadline limits every wait.

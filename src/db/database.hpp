@@ -189,7 +189,8 @@ public:
     // Opens a transaction that the caller may keep for a long time. Throws Error on failure. On
     // SQLite it occupies the process's single writer and blocks all other writes, so a thread
     // cannot open a second one.
-    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) = 0;
+    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> open_transaction(
+        RunOptions limits) = 0;
 
     // Throws `database` if the database was opened read-only.
     virtual void check_writable() const {}

@@ -3,8 +3,8 @@
 
 #include "preflight/role_checks.hpp"
 #include "preflight/rules.hpp"
-#include "sql/create_table.hpp"
 #include "sql/buckets.hpp"
+#include "sql/create_table.hpp"
 
 #include <fmt/format.h>
 
@@ -113,28 +113,29 @@ Findings check_columns(
         findings.push_back({ErrorCode::schema, message, "add it, or correct the description"});
     };
     for (const auto& column : request.table.columns()) {
-        if (!column.may_be_missing) require(column.name, fmt::format("the role {}", column.role_name()));
+        if (!column.may_be_missing)
+            require(column.name, fmt::format("the role {}", column.role_name()));
     }
     const auto* kind = request.table.find(Role::kind);
-    if (request.routes_kinds && (kind == nullptr || (kind->may_be_missing && catalog.find(kind->name) == nullptr)))
+    if (request.routes_kinds &&
+        (kind == nullptr || (kind->may_be_missing && catalog.find(kind->name) == nullptr)))
         findings.push_back({ErrorCode::schema, missing_kind_column(dialect, request.table)});
     for (const auto& part : request.table.lock_key()) {
         if (part.is_column) require(part.text, "the lock key");
     }
     for (const auto& problem : dialect.type_problems(request.table, catalog))
         findings.push_back({ErrorCode::schema, problem});
-    for (auto& finding :
-         check_role_options(request.table, catalog))
+    for (auto& finding : check_role_options(request.table, catalog))
         findings.push_back(std::move(finding));
     if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
-    if (!request.options.ordered_by_key) return findings;
+    if (!groups_by_key(request.table.ordering()) || !request.table.keyed()) return findings;
     const auto* key = catalog.find(request.table.column(Role::partition_key));
     // A job without a key would belong to no FIFO group.
     if (key != nullptr && key->nullable)
         findings.push_back(
-            {ErrorCode::schema, "ordered_by_key() needs a partition key column that cannot be NULL",
+            {ErrorCode::schema, "order by key needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +
-                 "\" NOT NULL, and give a unique key to each job that needs no ordering"});
+                 "\" NOT NULL, and give a unique key to each job that needs no ordering; \"rowq init --order key\" creates such a table"});
     return findings;
 }
 

@@ -15,8 +15,8 @@ namespace rowq::detail::preflight {
 struct Request {
     TableSpec table;
     const std::string& queue;
-    bool writes = false;  // the handler writes in the job's transaction
-    bool batches = false; // the handler takes batches
+    bool writes = false;       // the handler writes in the job's transaction
+    bool batches = false;      // the handler takes batches
     bool routes_kinds = false; // it has a handler for each kind
     const SubscriptionOptions& options;
     std::chrono::milliseconds lease; // the subscription's setting, or the broker's default

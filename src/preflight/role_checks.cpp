@@ -72,8 +72,7 @@ bool order_has_many_ties(const TableSpec& table, const sql::Catalog& catalog) {
     return type == "datetime" || type == "timestamp" || type.starts_with("timestamp(0)");
 }
 
-void check_attempt(
-    const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
+void check_attempt(const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
     if (table.first_attempt() == 1 &&
         (column.default_value == "0" || column.default_value == "'0'"))
         findings.push_back(
@@ -337,7 +336,8 @@ sql::Catalog read_catalog(db::Database& database, const TableSpec& table) {
     return catalog;
 }
 
-Findings check_content(db::Database& database, const TableSpec& table, const sql::Catalog& catalog) {
+Findings check_content(
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog) {
     Findings findings;
     for (const auto& column : table.columns()) {
         if (column.time.is_epoch) check_epoch_unit(database, table, column, findings);

@@ -9,8 +9,7 @@
 namespace rowq::detail::preflight {
 
 // Returns an error for each status value, time format or attempt limit that its column cannot store.
-[[nodiscard]] Findings check_role_options(
-    const TableSpec& table, const sql::Catalog& catalog);
+[[nodiscard]] Findings check_role_options(const TableSpec& table, const sql::Catalog& catalog);
 
 // Returns warnings about a description that works, but probably not as intended.
 [[nodiscard]] Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog);
@@ -25,7 +24,8 @@ namespace rowq::detail::preflight {
 [[nodiscard]] std::optional<Finding> check_lease_length(const TableSpec& table);
 
 // Returns an error if a claim could make its own job fail the `where` condition.
-[[nodiscard]] std::optional<Finding> check_filter(const sql::Dialect& dialect, const TableSpec& table);
+[[nodiscard]] std::optional<Finding> check_filter(
+    const sql::Dialect& dialect, const TableSpec& table);
 
 // Compares a description with the table's CHECK constraints and with a sample of its rows.
 // Reads all that the catalog says about the table. The result has no columns if there is none.

@@ -17,10 +17,8 @@ template <auto... statements>
 bool customizes(const Request& r) {
     return (!(r.options.custom.*statements).empty() || ...);
 }
-FifoOrder order_of(const Request& r) {
-    return r.options.ordered_by_key ? r.options.key_order : r.table.fifo_order();
-}
-bool is_ordered(const Request& r) { return r.table.fifo() || r.options.ordered_by_key; }
+FifoOrder order_of(const Request& r) { return fifo_order_of(r.table.ordering()); }
+bool is_ordered(const Request& r) { return has_groups(r.table.ordering()); }
 
 constexpr Feature lease{"the lease strategy", claims_by<ClaimStrategy::lease>};
 constexpr Feature row_lock{"the row-lock strategy", claims_by<ClaimStrategy::row_lock>};
@@ -35,18 +33,17 @@ constexpr Feature running{"a running status", [](auto& r) { return r.table.write
 constexpr Feature done_state{"a done state", [](auto& r) { return r.table.keeps_done_jobs(); }};
 constexpr Feature dead_state{"a dead state", [](auto& r) { return r.table.has_dead_state(); }};
 
-constexpr Feature ordering{"ordered delivery (fifo or ordered_by_key)", is_ordered};
-constexpr Feature fifo{"fifo", [](auto& r) { return r.table.fifo(); }};
-constexpr Feature by_key{"ordered_by_key", [](auto& r) { return r.options.ordered_by_key; }};
-constexpr Feature unordered{"unordered_keys", [](auto& r) { return r.options.unordered_keys; }};
+constexpr Feature ordering{"order across processes", is_ordered};
+constexpr Feature fifo{"order by queue", [](auto& r) { return r.table.fifo(); }};
+constexpr Feature by_key{"order by key", [](auto& r) { return groups_by_key(r.table.ordering()); }};
+constexpr Feature every_queue{"all_queues", [](auto& r) { return r.table.all_groups(); }};
 constexpr Feature fair{"fair", [](auto& r) { return r.options.fair; }};
 constexpr Feature weights{"a key's weight", [](auto& r) { return !r.options.weights.empty(); }};
 constexpr Feature strict{"strict order", [](auto& r) { return order_of(r) != FifoOrder::relaxed; }};
 constexpr Feature dead_head_blocks{
-    "the FIFO order strict", [](auto& r) { return order_of(r) == FifoOrder::strict; }};
-constexpr Feature by_due_time{"order_by on the due_at column", [](auto& r) {
-                                  return r.table.declares_order_by_due_time();
-                              }};
+    "the order key or queue", [](auto& r) { return order_of(r) == FifoOrder::strict; }};
+constexpr Feature by_due_time{
+    "order_by on the due_at column", [](auto& r) { return r.table.declares_order_by_due_time(); }};
 constexpr Feature ordered_row_locks{"ordered delivery with row locks", [](auto& r) {
                                         return is_ordered(r) && row_lock.is_used_by(r);
                                     }};
@@ -70,7 +67,8 @@ constexpr Feature receiver{"a receiver", [](auto& r) { return r.options.inbox !=
 constexpr Feature workers{
     "workers", [](auto& r) { return r.options.workers != 1 || r.options.worker_pool; }};
 
-constexpr Feature attempts{"max_attempts", [](auto& r) { return !r.table.attempt_limits().empty(); }};
+constexpr Feature attempts{
+    "max_attempts", [](auto& r) { return !r.table.attempt_limits().empty(); }};
 constexpr Feature moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
 constexpr Feature dead_table{"a dead-letter table", [](auto& r) {
                                  return moves_dead.is_used_by(r) && !queues.is_used_by(r);
@@ -108,6 +106,8 @@ using enum Rule::Kind;
 constexpr auto all_rules = std::to_array<Rule>({
     {by_key, needs, keys, "", add_key},
     {fair, needs, keys, "", add_key},
+    {fifo, needs, queues, "", "describe the queue column"},
+    {every_queue, needs, fifo, "", "set the order to queue, queue-skip-dead or queue-relaxed"},
     {null_queue, needs, queues, "", "describe the queue column"},
     {batch_size, needs, batches, "", take_batches},
     {batch_wait, needs, batches, "", take_batches},
@@ -119,9 +119,7 @@ constexpr auto all_rules = std::to_array<Rule>({
     {custom_renew, needs, lease, "", "describe a locked_until column"},
     {buckets, needs, postgres, "", "leave it out of the description"},
 
-    {unordered, excludes, ordering, "they ask for opposite things", "choose one"},
-    {by_key, excludes, fifo, "fifo already orders the whole queue", "choose one"},
-    {fair, excludes, fifo, "turns would change the queue's order", "use ordered_by_key"},
+    {fair, excludes, fifo, "turns would change the queue's order", "use order by key"},
     {weights, excludes, by_key, "an ordered key runs one job at a time", "remove the weights"},
     {ordering, excludes, advisory, "a lock key does not order its jobs",
      "use leases or row locks, or add the column to the lock key to run its jobs one at a time"},
@@ -146,7 +144,7 @@ constexpr auto all_rules = std::to_array<Rule>({
     {keep_dead, excludes, moves_dead, "dead letters may have workers of their own",
      "delete them with \"rowq purge\""},
     {keep_dead, excludes, dead_head_blocks, "a group would continue without its dead job",
-     "use the order strict-skip-dead"},
+     "use the order key-skip-dead or queue-skip-dead"},
 
     {advisory, excludes, transaction_pooler, "advisory locks need a dedicated session",
      "connect directly to the server, enable session pooling (PgBouncer: pool_mode = session), or use the row-lock or lease strategy"},
@@ -171,7 +169,7 @@ constexpr auto all_rules = std::to_array<Rule>({
     {row_lock, excludes, several_writers, "each node has its own row locks", use_leases},
     {advisory, excludes, several_writers, "each node has its own advisory locks", use_leases},
     {ordering, excludes, several_writers, "two nodes can start different jobs of a group at once",
-     "use the lease strategy without fifo or ordered_by_key"},
+     "use the lease strategy without that order"},
     {serializable, excludes, several_writers, "reads do not conflict across nodes",
      "use a lower level"},
     {unique_follow, excludes, several_writers,

@@ -72,7 +72,7 @@ Findings StartupChecks::schema_warnings(const TableSpec& table) const {
             {ErrorCode::invalid_config,
              "a job that moves to the dead letter leaves its FIFO group, so later jobs continue",
              "to block the group, use the dead state without a dead-letter destination; "
-             "otherwise choose the order strict-skip-dead",
+             "otherwise choose the order key-skip-dead or queue-skip-dead",
              Severity::warning});
     for (auto& warning : role_warnings(table, catalog_)) warnings.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))

@@ -36,7 +36,8 @@ public:
     // Step 2: statements, privileges, clock, session timeouts and indexes. `table` is the
     // description that the statements were generated from.
     [[nodiscard]] Findings check_operation(
-        const TableSpec& table, std::span<const sql::NamedStatement> statements, const Clock& clock);
+        const TableSpec& table, std::span<const sql::NamedStatement> statements,
+        const Clock& clock);
 
     // The parts of step 2, for callers that report them separately. They throw database errors.
     [[nodiscard]] Findings check_access(

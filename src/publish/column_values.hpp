@@ -19,7 +19,8 @@ public:
     // Throws `header` or `invalid_config` if the options do not fit the table. `table` must outlive
     // this object.
     ColumnValues(
-        const TableSpec& table, std::string_view queue, const PushOptions& options, std::size_t jobs);
+        const TableSpec& table, std::string_view queue, const PushOptions& options,
+        std::size_t jobs);
 
     [[nodiscard]] const sql::InsertShape& shape() const noexcept { return shape_; }
     // The JSON for the headers column, without the members that have their own columns.

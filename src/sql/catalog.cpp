@@ -187,7 +187,8 @@ Catalog read_catalog(
     return catalog;
 }
 
-IndexChoice choose_claim_index(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+IndexChoice choose_claim_index(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     // The index need not include the id after another column: ties are rare and cheap to sort.
 
     return choose_index(
@@ -202,7 +203,8 @@ IndexChoice choose_status_index(
     });
 }
 
-IndexChoice choose_lease_index(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+IndexChoice choose_lease_index(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     if (table.writes_running()) return choose_status_index(dialect, table, catalog);
     const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
     return choose_index(

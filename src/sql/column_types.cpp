@@ -320,8 +320,7 @@ std::vector<std::string> sqlite_type_problems(const TableSpec& table, const Cata
 std::vector<std::string> mysql_type_warnings(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     std::vector<std::string> texts;
-    const auto* due =
-        table.has(Role::due_at) ? catalog.find(table.column(Role::due_at)) : nullptr;
+    const auto* due = table.has(Role::due_at) ? catalog.find(table.column(Role::due_at)) : nullptr;
     if (due != nullptr && table.find(Role::due_at)->format == TimeFormat::timestamp &&
         due->type.find('(') == std::string::npos)
         texts.push_back(

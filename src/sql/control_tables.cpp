@@ -161,7 +161,11 @@ std::string ControlSql::select_registration() const {
 std::string ControlSql::insert_registration(const Registration& settings, bool replace) const {
     const auto claim = text_or_null(settings.claim);
     const auto key = text_or_null(settings.lock_key);
-    const auto order = text_or_null(settings.fifo_order ? to_string(*settings.fifo_order) : "");
+    // Version 0.9.0 knows order by queue under these names, and refuses the others.
+    const auto stored_name = [](Ordering one) {
+        return groups_by_queue(one) ? to_string(fifo_order_of(one)) : to_string(one);
+    };
+    const auto order = text_or_null(settings.order ? stored_name(*settings.order) : "");
     const auto update =
         fmt::format("claim = {}, lock_key = {}, fifo_order = {}", claim, key, order);
     return fmt::format(

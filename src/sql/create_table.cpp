@@ -32,7 +32,10 @@ std::string create_with_columns(
     add("retry_after " + types.time + " NOT NULL DEFAULT " + types.now);
     add("attempt " + types.integer + " NOT NULL DEFAULT 1");
     if (options.strategy == ClaimStrategy::lease) add("locked_until " + types.time);
-    if (options.partition_key) add("partition_key " + types.name);
+    if (groups_by_key(options.order))
+        add("partition_key " + types.name + " NOT NULL");
+    else if (options.partition_key)
+        add("partition_key " + types.name);
     if (options.unique_keys) std::ranges::for_each(unique_key_columns(dialect), add);
     if (options.keep_done) add("processed_at " + types.time);
     add("failed_at " + types.time);
@@ -52,8 +55,9 @@ std::string postgres_identity_columns(const InitOptions& options) {
 }
 
 std::vector<std::string> with_init_indexes(
-    std::string create_table, const Dialect& dialect, const TableSpec& table) {
-    auto statements = required_indexes_ddl(dialect, table);
+    std::string create_table, const Dialect& dialect, const InitOptions& options) {
+    const TableSpec table(init_description(options));
+    auto statements = required_indexes_ddl(dialect, indexed_init_table(dialect, options));
     statements.insert(statements.begin(), std::move(create_table));
     if (table.has(Role::failed_at)) statements.push_back(dead_index_ddl(dialect, table));
     if (table.has(Role::unique_key)) statements.push_back(unique_key_ddl({dialect, table}).back());
@@ -91,14 +95,15 @@ Description init_description(const InitOptions& options) {
     if (has(Role::failed_at)) table = table.failed_at("failed_at");
     if (has(Role::errors)) table = table.errors("errors");
     if (has(Role::created_at)) table = table.created_at("created_at", generated);
-    if (options.partition_key) table = table.partition_key("partition_key", generated);
+    if (options.partition_key || groups_by_key(options.order))
+        table = table.partition_key("partition_key", generated);
     if (options.unique_keys) table = table.unique_key("unique_key");
     if (options.bucket) table = table.bucket("bucket");
     if (options.keep_done) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (options.strategy == ClaimStrategy::advisory)
         table = table.lock_key(options.lock_key.empty() ? "{id}" : options.lock_key);
-    if (options.fifo_order) table = table.fifo(*options.fifo_order);
+    table = table.order(options.order);
     if (!has(Role::kind)) return Access::description(table);
     auto description = Access::description(table.kind("kind"));
     description.columns.at(description.count - 1).may_be_missing = true;
@@ -110,6 +115,7 @@ Description init_description(const InitOptions& options) {
 TableSpec indexed_init_table(const Dialect& dialect, const InitOptions& options) {
     TableSpec table(init_description(options));
     if (table.fifo() && !dialect.index_features().partial) table.read_all_groups();
+    if (groups_by_key(options.order)) table.order_by_key(fifo_order_of(options.order));
     if (table.keyed() && !table.fifo()) table.make_fair();
     return table;
 }
@@ -118,7 +124,6 @@ TableSpec indexed_init_table(const Dialect& dialect, const InitOptions& options)
 // rows of a page at once, so they use 50: that halves their cost without using more space overall.
 // Autovacuum runs often because every job leaves dead tuples.
 std::vector<std::string> postgres_create_table(const Dialect& dialect, const InitOptions& options) {
-    const TableSpec table = indexed_init_table(dialect, options);
     auto text = create_with_columns(
         dialect, options,
         {postgres_identity_columns(options), "text", "integer", "timestamptz", "clock_timestamp()",
@@ -128,7 +133,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
     text += ", autovacuum_vacuum_scale_factor = 0.02,"
             " autovacuum_vacuum_threshold = 1000, autovacuum_analyze_scale_factor = 0.02,"
             " autovacuum_vacuum_cost_delay = 0)";
-    auto statements = with_init_indexes(std::move(text), dialect, table);
+    auto statements = with_init_indexes(std::move(text), dialect, options);
     if (options.notify_trigger)
         statements.push_back(postgres_notify_trigger_ddl(dialect, options.table));
     if (options.distributed) {
@@ -152,7 +157,8 @@ std::vector<std::string> mysql_create_table(
         text += ",\n    " + kind + " " + name + " " + index.columns;
     };
     for (const auto& index : required_indexes(dialect, table)) add("INDEX", index);
-    if (options.unique_keys) add("UNIQUE INDEX", unique_index({dialect, table}));
+    if (options.unique_keys)
+        add("UNIQUE INDEX", unique_index({dialect, TableSpec(init_description(options))}));
     text += "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
     return {std::move(text)};
 }
@@ -163,7 +169,7 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
         dialect, options,
         {"id INTEGER PRIMARY KEY AUTOINCREMENT", "TEXT", "INTEGER", "TEXT",
          "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))", "TEXT", "'{}'", "TEXT"});
-    return with_init_indexes(text + "\n)", dialect, indexed_init_table(dialect, options));
+    return with_init_indexes(text + "\n)", dialect, options);
 }
 
 // A nullable column without a default changes only the catalog, so this is quick on any table.

@@ -27,7 +27,7 @@ struct InitOptions {
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
     bool keep_done = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
-    std::optional<FifoOrder> fifo_order = {};
+    Ordering order = Ordering::key_local;
     bool partition_key = false; // add that column, and the index for claims of one key
     bool bucket = false;        // PostgreSQL: add that column
     bool distributed = false;   // have Citus distribute the table by its bucket column
@@ -132,7 +132,9 @@ public:
     [[nodiscard]] virtual Statement catalog_unique_keys(const TableSpec& table) const = 0;
     // Selects "partitioned", "parent" or "view" (see TableKind), or no row for a plain table.
     // Only MySQL reports views: elsewhere their columns are nullable, which rules out an id.
-    [[nodiscard]] virtual std::optional<Statement> catalog_kind(const TableSpec&) const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> catalog_kind(const TableSpec&) const {
+        return {};
+    }
     // Whether the statements can fail on an ambiguous id; see Catalog::ids_may_repeat.
     [[nodiscard]] virtual bool checks_ids() const noexcept { return false; }
     // Selects the tables with a foreign key to this one, if the lock that such a key takes on a

@@ -32,8 +32,8 @@ Sql subscribed_groups(const TableSql& t) {
     if (!t.table.all_groups()) return "(SELECT '' AS rowq_group) AS rowq_subscribed";
     if (t.dialect.index_features().loose_scan)
         return "(SELECT DISTINCT " + t.column(Role::queue) + " AS rowq_group FROM " +
-               t.hinted(t.claim_index().index) + where({in_subscription(t), may_be_head(t, DueTime::any)}) +
-               ") AS rowq_subscribed";
+               t.hinted(t.claim_index().index) +
+               where({in_subscription(t), may_be_head(t, DueTime::any)}) + ") AS rowq_subscribed";
     return "(WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT " + first_group(t, " IS NOT NULL") +
            union_later_groups(t) + ") SELECT rowq_group FROM rowq_groups" +
            where({is_not_dead_letter(t, scanned_group)}) + ") AS rowq_subscribed";
@@ -187,8 +187,10 @@ Sql unblocked_groups(const TableSql& t) {
     Sql unblocked = head_is_alive(t, can_run);
     // In relaxed order, a group has no head while all its jobs are delayed.
     if (!t.table.strict_order())
-        unblocked = "COALESCE(" + unblocked + ", " +
-                    first_of_group(t, subscribed_group(t), "true", conjunction({is_pending(t), can_run})) + ")";
+        unblocked =
+            "COALESCE(" + unblocked + ", " +
+            first_of_group(t, subscribed_group(t), "true", conjunction({is_pending(t), can_run})) +
+            ")";
     return subscribed_groups(t) + " WHERE " + unblocked;
 }
 

@@ -48,7 +48,8 @@ struct RowLockQueries {
 };
 
 // Both return nothing for a database without sessions. The first needs no catalog.
-[[nodiscard]] std::optional<TableLockQueries> table_lock_queries(db::Kind kind, const TableSpec& table);
+[[nodiscard]] std::optional<TableLockQueries> table_lock_queries(
+    db::Kind kind, const TableSpec& table);
 [[nodiscard]] std::optional<RowLockQueries> row_lock_queries(db::Kind kind, const TableSql& t);
 
 // Selects the path of SQLite's database file, which is empty for an in-memory database.

@@ -183,8 +183,7 @@ private:
                    scan_.key[position].name == t_.column(role);
         };
         if (key_is(Role::priority)) ++position;
-        if (key_is(Role::due_at) && scan_.may_hold(JobState::running))
-            scan_.due_column = position;
+        if (key_is(Role::due_at) && scan_.may_hold(JobState::running)) scan_.due_column = position;
     }
 
     [[nodiscard]] bool indexes_end_with_id() const {

@@ -97,9 +97,8 @@ Sql in_state(const TableSql& t, RowState state) {
              either_of(future(Role::locked_until), running.empty() ? running : unleased(running))});
     return conjunction(
         {alive, either_of(unleased(pending), past(Role::locked_until)),
-         state == RowState::delayed
-             ? future(Role::due_at)
-             : either_of(unset(Role::due_at), past(Role::due_at))});
+         state == RowState::delayed ? future(Role::due_at)
+                                    : either_of(unset(Role::due_at), past(Role::due_at))});
 }
 
 Sql has_job_state(const JobView& view, JobState state) {

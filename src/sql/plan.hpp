@@ -225,8 +225,9 @@ struct QueuePlan {
     SettlementPlan settlement;
     InspectionPlan inspection;
     CustomStatements custom = {};
-    std::optional<Statement> due_ids = {};     // set if batches wait to fill; see select_due_ids()
-    std::optional<Statement> due_buckets = {}; // set if TableSpec::bucketed(); see select_due_buckets()
+    std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
+    std::optional<Statement> due_buckets =
+        {}; // set if TableSpec::bucketed(); see select_due_buckets()
     std::optional<SequencePlan> sequences = {}; // set if TableSpec::has_ordered_batches()
     std::optional<ProbePlan> probe = {}; // set on a server, if claims can start after a cursor
 };

@@ -24,8 +24,9 @@ InspectionPlan inspection_plan(
     if (t.uses(ClaimStrategy::lease))
         row_columns.push_back({t.column(Role::locked_until), Output::token});
     Sql unfinished =
-        t.hinted_if_skewed(t.claim_index()) +
-        where({"true", in_subscription(t), is_pending(t), is_not_skipped(t), has_handler(t), t.valid_id});
+        t.hinted_if_skewed(t.claim_index()) + where(
+                                                  {"true", in_subscription(t), is_pending(t),
+                                                   is_not_skipped(t), has_handler(t), t.valid_id});
     if (t.table.strict_order() || (t.table.fifo() && !has_handler(t).empty()))
         unfinished = unblocked_groups(t);
     if (t.table.writes_running()) {

@@ -192,11 +192,13 @@ Sql has_handler(const TableSql& t) { return has_kind(t, t.table.claimed_kinds())
 
 Sql is_still_due(const TableSql& t, DueTime time) {
     return conjunction(
-        {has_due_time(t, time), is_pending(t), has_no_active_lease(t), is_not_deferred(t), has_handler(t)});
+        {has_due_time(t, time), is_pending(t), has_no_active_lease(t), is_not_deferred(t),
+         has_handler(t)});
 }
 
 Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
-    return conjunction({is_still_due(t, time), is_only_job(t), extra, id_not_in(t, Parameter::excluded_ids)});
+    return conjunction(
+        {is_still_due(t, time), is_only_job(t), extra, id_not_in(t, Parameter::excluded_ids)});
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {

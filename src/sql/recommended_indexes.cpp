@@ -46,7 +46,8 @@ std::vector<std::string> index_advice(
     return texts;
 }
 
-std::string key_index_advice(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+std::string key_index_advice(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};

@@ -17,7 +17,8 @@ inline constexpr std::string_view advice_separator = "; add: ";
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // All indexes that subscriptions to the table need, starting with the claim index.
-[[nodiscard]] std::vector<IndexParts> required_indexes(const Dialect& dialect, const TableSpec& table);
+[[nodiscard]] std::vector<IndexParts> required_indexes(
+    const Dialect& dialect, const TableSpec& table);
 // One CREATE INDEX statement for each of required_indexes().
 [[nodiscard]] std::vector<std::string> required_indexes_ddl(
     const Dialect& dialect, const TableSpec& table);

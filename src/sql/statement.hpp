@@ -77,7 +77,7 @@ enum class Output : std::uint8_t {
     key,  // text: the rendered lock key
     seen, // integer: candidates examined by a claim that took none, or the result of a poll
     queue,
-    kind, // text
+    kind,          // text
     partition_key, // text
     bucket,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
@@ -87,8 +87,8 @@ enum class Output : std::uint8_t {
     version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
     due_at,
-    created_at,      // stands in for a due_at that is missing or NULL; follows it
-    json_column,     // consecutive: JsonColumns::headers, then JsonColumns::row
+    created_at,  // stands in for a due_at that is missing or NULL; follows it
+    json_column, // consecutive: JsonColumns::headers, then JsonColumns::row
 };
 
 class Statement {

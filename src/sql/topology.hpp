@@ -16,7 +16,8 @@ namespace rowq::detail::sql {
 
 // Selects whether the table `other` is the job table under any spelling, or on PostgreSQL a
 // partition or child of it.
-[[nodiscard]] Statement select_is_job_table(db::Kind kind, const TableSpec& table, const TableSpec& other);
+[[nodiscard]] Statement select_is_job_table(
+    db::Kind kind, const TableSpec& table, const TableSpec& other);
 
 // Selects whether the queue column treats two names as equal. Reads no row.
 [[nodiscard]] Statement select_is_same_queue(

@@ -50,16 +50,43 @@ std::string TimeEncoding::encode_as_text(Timestamp time) const {
 
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array names{
-        "id",           "queue",         "priority",      "due_at", "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
-        "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
-        "unique_slot", "kind",  "order_by",      "header_column", "data"};
+        "id",           "queue",         "priority", "due_at",        "attempt", "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",       "status",  "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",    "bucket",  "unique_key",
+        "unique_slot",  "kind",          "order_by", "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 
 std::string_view to_string(Status status) noexcept {
     static constexpr std::array names{"pending", "running", "done", "dead"};
     return names.at(static_cast<std::size_t>(status));
+}
+
+Ordering key_ordering(FifoOrder order) noexcept {
+    return static_cast<Ordering>(static_cast<int>(Ordering::key) + static_cast<int>(order));
+}
+
+Ordering queue_ordering(FifoOrder order) noexcept {
+    return static_cast<Ordering>(static_cast<int>(Ordering::queue) + static_cast<int>(order));
+}
+
+FifoOrder fifo_order_of(Ordering order) noexcept {
+    for (const auto one : {FifoOrder::strict, FifoOrder::strict_skip_dead}) {
+        if (order == key_ordering(one) || order == queue_ordering(one)) return one;
+    }
+    return FifoOrder::relaxed;
+}
+
+std::string_view to_string(FifoOrder order) noexcept {
+    static constexpr std::array names{"strict", "strict-skip-dead", "relaxed"};
+    return names.at(static_cast<std::size_t>(order));
+}
+
+std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept {
+    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict, FifoOrder::strict_skip_dead}) {
+        if (to_string(order) == name) return order;
+    }
+    return std::nullopt;
 }
 
 namespace {
@@ -78,8 +105,6 @@ TableSpec::TableSpec(const Description& description)
       id_format_(description.id_format),
       row_json_(description.row_json),
       condition_(description.filter.view()),
-      fifo_(description.fifo),
-      fifo_order_(description.fifo_order),
       isolation_(description.isolation),
       null_queue_(description.null_queue.view()),
       declared_lease_(description.lease),
@@ -108,6 +133,14 @@ TableSpec::TableSpec(const Description& description)
     }
 
     set_lock_key(description.lock_key.view());
+    set_ordering(description.order);
+}
+
+void TableSpec::set_ordering(Ordering order) noexcept {
+    ordering_ = order;
+    fifo_ = groups_by_queue(order);
+    fifo_order_ = fifo_ ? fifo_order_of(order) : FifoOrder::relaxed;
+    unordered_keys_ = order == Ordering::none;
 }
 
 void TableSpec::set_lock_key(std::string_view key) {
@@ -214,6 +247,7 @@ void TableSpec::order_by_key(FifoOrder order) {
         if (column.role == Role::partition_key) column.role = Role::queue;
     }
     fifo_ = all_groups_ = ordered_by_key_ = true;
+    ordering_ = key_ordering(order);
     fifo_order_ = order;
 }
 

@@ -82,6 +82,19 @@ inline constexpr std::array all_statuses{
     Status::pending, Status::running, Status::done, Status::dead};
 [[nodiscard]] std::string_view to_string(Status status) noexcept;
 
+// Whether later jobs of a FIFO group may overtake its head. Ordering lists them in the same order.
+enum class FifoOrder : std::uint8_t { strict, strict_skip_dead, relaxed };
+
+[[nodiscard]] constexpr bool has_groups(Ordering order) noexcept {
+    return groups_by_key(order) || groups_by_queue(order);
+}
+[[nodiscard]] Ordering key_ordering(FifoOrder order) noexcept;
+[[nodiscard]] Ordering queue_ordering(FifoOrder order) noexcept;
+[[nodiscard]] FifoOrder fifo_order_of(Ordering order) noexcept; // `relaxed` without groups
+// The names that registrations and heartbeats store, which older versions read too.
+[[nodiscard]] std::string_view to_string(FifoOrder order) noexcept;
+[[nodiscard]] std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept;
+
 // How a table's statements use the index on its partition key.
 enum class KeyScope : std::uint8_t {
     none,     // they read the queue in claim order, whatever the key
@@ -117,7 +130,7 @@ public:
 
     // The name as the user wrote it, such as "schema.table".
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
-    [[nodiscard]] TableSpec named(std::string name) const;        // a copy with a different name
+    [[nodiscard]] TableSpec named(std::string name) const;    // a copy with a different name
     [[nodiscard]] std::string_view schema() const noexcept;   // empty if the name is unqualified
     [[nodiscard]] std::string_view relation() const noexcept; // without the schema
     [[nodiscard]] ClaimStrategy strategy() const noexcept;
@@ -238,7 +251,6 @@ public:
     [[nodiscard]] bool excludes_keys() const noexcept {
         return keyed() && (!unordered_keys_ || has_custom_claim_);
     }
-    void use_unordered_keys() noexcept { unordered_keys_ = true; }
     // Whether the partition keys take turns; see Subscription::fair().
     [[nodiscard]] bool fair() const noexcept { return fair_; }
     void make_fair() noexcept { fair_ = unordered_keys_ = true; }
@@ -250,11 +262,9 @@ public:
     // Whether statements step through the values of the last of indexed_queue_columns().
     [[nodiscard]] bool scans_groups() const noexcept { return all_groups_ || reads_by_key(); }
 
-    // Makes each queue a FIFO group, as if the description had said so.
-    void order_by_queue(FifoOrder order) noexcept {
-        fifo_ = true;
-        fifo_order_ = order;
-    }
+    // The declared order. Order by key changes the roles, and so waits for order_by_key().
+    [[nodiscard]] Ordering ordering() const noexcept { return ordering_; }
+    void set_ordering(Ordering order) noexcept;
 
     // Makes each partition key in the subscription's queue a FIFO group, and reads all these
     // groups. The key column takes over Role::queue; queue_column() returns the original queue
@@ -347,6 +357,7 @@ private:
     KeyLock key_lock_;
     std::string filter_column_;
     std::vector<KeyPart> lock_key_;
+    Ordering ordering_ = Ordering::key_local;
     bool fifo_ = false;
     bool batches_ = false;
     FifoOrder fifo_order_ = FifoOrder::relaxed;

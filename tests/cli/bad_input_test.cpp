@@ -155,7 +155,7 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
     refused_at(one + "colour = 'red'\n", "3:10: unknown key \"colour\" of subscription");
     refused_at(
         one + "route = 'a'\nqueue = 'b'\n", "1:1: route cannot be combined with table, queue");
-    refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every queue");
+    refused_at(one + "all_queues = true\nqueue = 'b'\n", "1:1: all_queues reads every queue");
     refused_at("[[route]]\ntable = 'a'\n", "1:1: a route needs either name or prefix");
     refused_at("[[route]]\nname = 'a'\n", "1:1: a route needs a table");
 }
@@ -195,9 +195,9 @@ TEST_P(BadInput, options) {
     refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --key x", 2, "--key");
     refused("rowq init --distributed --claim row-lock", 2, "lease strategy");
-    refused("rowq init --claim advisory --fifo", 2, "--fifo");
+    refused("rowq init --claim advisory --order queue", 2, "--order queue");
     refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
-    refused("rowq register --fifo", 2, "--claim");
+    refused("rowq register --order queue", 2, "--claim");
     refused("rowq register --remove --claim lease", 2, "--remove");
     refused("rowq register --claim lease --table nothing", 1, "no table nothing");
     refused("rowq register --claim advisory --key '{nope}' --replace", 1, "nope");

@@ -124,33 +124,34 @@ TEST_P(CliStrictOrder, comes_from_options_and_from_the_file) {
         return ended.status == 0 ? ended.out : ended.err;
     };
     const std::string exec = "--table t --exec cat ";
-    EXPECT_EQ(order("queue = 'k'", exec + "--fifo"), "ba");
-    EXPECT_EQ(order("queue = 'k'", exec + "--fifo-order strict"), "ab");
-    EXPECT_EQ(order("queue = 'k'\nfifo_order = 'strict-skip-dead'", exec + "--fifo-all"), "ab");
-    EXPECT_EQ(order("partition_key = 'k'", exec + "--ordered-by-key --fifo-order strict"), "ab");
+    EXPECT_EQ(order("queue = 'k'", exec + "--order queue"), "ba");
+    EXPECT_EQ(order("queue = 'k'", exec + "--order queue"), "ab");
+    EXPECT_EQ(order("queue = 'k'\nfifo_order = 'strict-skip-dead'", exec + "--all-queues"), "ab");
+    EXPECT_EQ(order("partition_key = 'k'", exec + "--order key"), "ab");
     const std::string by_key =
         "partition_key = 'k'\n[[subscription]]\ntable = 't'\nexec = 'cat'\nordered_by_key = true\n";
     EXPECT_EQ(order(by_key + "fifo_order = 'strict'", ""), "ab");
     EXPECT_NE(order(by_key + "fifo_order = 'x'", "").find("must be relaxed"), std::string::npos);
 }
 
-TEST_P(CliTest, fifo_all_keeps_each_queue_in_order) {
+TEST_P(CliTest, all_queues_keeps_each_queue_in_order) {
     for (const char* group : {"a", "b"})
         static_cast<void>(
             run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --queue ") + group));
     const auto work = run(
-        this->work("--drain --fifo-all --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_QUEUE'"));
+        this->work("--drain --all-queues --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_QUEUE'"));
     if (GetParam().strategy == ClaimStrategy::advisory) {
         EXPECT_EQ(work.status, 2);
         EXPECT_NE(
-            work.err.find("--fifo: a lock key and fifo exclude each other"), std::string::npos)
+            work.err.find("--order queue: a lock key and order by queue exclude each other"),
+            std::string::npos)
             << work.err;
         return;
     }
     EXPECT_EQ(work.status, 0) << work.err;
     for (const char* group : {"seen.a", "seen.b"})
         EXPECT_EQ(lines(group), (std::vector<std::string>{"1", "2", "3"})) << group;
-    EXPECT_EQ(run(this->work("--fifo-all --queue a --exec true")).status, 2);
+    EXPECT_EQ(run(this->work("--all-queues --queue a --exec true")).status, 2);
 }
 
 TEST_P(CliTest, exit_codes_are_outcomes) {

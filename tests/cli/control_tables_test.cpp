@@ -90,7 +90,7 @@ TEST_P(ControlTables, printed_sql_does_what_init_does) {
         const auto script = run("rowq init --print --fifo-order " + order).out;
         session().run(script + script);
         check("rowq register --show", 0, "FIFO order " + order);
-        EXPECT_EQ(check(drain + "--fifo-all && " + drain).find("INDEX"), std::string::npos);
+        EXPECT_EQ(check(drain + "--all-queues && " + drain).find("INDEX"), std::string::npos);
     }
     check("rowq migrate --json", 0, R"("applied":[])");
 }
@@ -139,7 +139,7 @@ TEST_P(ControlTables, of_a_newer_version_work_unless_a_setting_is_unknown) {
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {
     const auto worker = start(
         "seq 2 | rowq push --lines && exec " +
-        work("--fifo --exec 'echo $ROWQ_ID >>seen; sleep 1000' 2>log"));
+        work("--order queue --exec 'echo $ROWQ_ID >>seen; sleep 1000' 2>log"));
     ASSERT_TRUE(eventually_says("seen", 1));
     EXPECT_TRUE(eventually_logs("registered without FIFO"));
     const auto plain = start("exec " + work("--exec 'echo $ROWQ_ID >>seen'"));
@@ -166,7 +166,7 @@ TEST_P(ControlTablesOnPostgres, work_through_pgbouncer) {
     drop_control_tables();
     const auto db =
         "--db '" + with_database(proxy, session().one("SELECT current_database()")) + "'";
-    EXPECT_EQ(successes_of_concurrent(std::vector(4, "rowq init --fifo " + db)), 4);
+    EXPECT_EQ(successes_of_concurrent(std::vector(4, "rowq init --order queue " + db)), 4);
     check(drain + db);
 }
 
@@ -190,7 +190,7 @@ TEST_P(ControlTablePrivileges, are_optional) {
     check(as_user + drain, 0, postgres ? "GRANT SELECT" : "1 done");
     check(as_user + "rowq migrate", 1, "rowq migrate --print");
     check(as_user + "rowq init --table mine", 0, "cannot register");
-    check(as_user + "rowq init --table mine --fifo", 1, "control tables");
+    check(as_user + "rowq init --table mine --order queue", 1, "control tables");
     for (const std::string table :
          {"tables", "migrations", "pauses", "requests", "workers", "counters", "unique_keys",
           "limits", "limit_usage", "schedules"})
@@ -205,17 +205,17 @@ ROWQ_CASES(InitFifo, cases_where([](const Case& c) {
            }));
 
 TEST_P(InitFifo, indexes_an_existing_table) {
-    const auto settings = " --fifo --claim " + strategy_option();
-    check("rowq init" + settings, 1, "--fifo-order strict --replace");
+    const auto settings = " --order queue --claim " + strategy_option();
+    check("rowq init" + settings, 1, "--order queue --replace");
     check("rowq register --replace" + settings + " && rowq init" + settings);
-    const auto log = check(drain + "--fifo-all && " + drain);
+    const auto log = check(drain + "--all-queues && " + drain);
     EXPECT_EQ(log.find("INDEX"), std::string::npos) << log;
-    check(drain + "--fifo-order relaxed", 1, "--fifo-order relaxed --replace");
+    check(drain + "--order queue-relaxed", 1, "--order queue-relaxed --replace");
 }
 
 TEST_P(InitFifo, makes_plain_workers_keep_strict_order) {
     session().run("DROP TABLE rowq_jobs");
-    check("rowq init --fifo --claim " + strategy_option() + " && seq 3 | rowq push --lines");
+    check("rowq init --order queue --claim " + strategy_option() + " && seq 3 | rowq push --lines");
     const auto log =
         check(work("--drain --workers 3 --exec 'echo $ROWQ_ID >>seen; [ $(wc -l <seen) -gt 2 ]'"));
     EXPECT_EQ(log.find("INDEX"), std::string::npos) << log;

@@ -258,7 +258,7 @@ TEST_P(ExistingTables, failure_runs_the_custom_retry_and_is_recorded) {
 }
 
 TEST_P(ExistingTables, adopt_includes_the_registered_settings) {
-    ASSERT_EQ(run("rowq init --table tasks --fifo; rowq adopt tasks > rowq.toml").status, 0);
+    ASSERT_EQ(run("rowq init --table tasks --order queue; rowq adopt tasks > rowq.toml").status, 0);
     succeed("work --drain --exec true");
 }
 

@@ -8,12 +8,14 @@ protected:
     [[nodiscard]] std::unique_ptr<Program> start_long_job(const std::string& grace) {
         EXPECT_EQ(run("seq 4 | rowq push -q --lines").status, 0);
         auto worker = start(
-            "exec " + work("--fifo --grace " + grace + " --exec 'echo $$ >>pid; exec sleep 1000'"));
+            "exec " +
+            work("--order queue --grace " + grace + " --exec 'echo $$ >>pid; exec sleep 1000'"));
         EXPECT_TRUE(eventually_says("pid", 1));
         return worker;
     }
     void expect_jobs_run_in_order() {
-        const auto second = run(work("--fifo --drain --exec 'echo $(cat):$ROWQ_ATTEMPT >>order'"));
+        const auto second =
+            run(work("--order queue --drain --exec 'echo $(cat):$ROWQ_ATTEMPT >>order'"));
         EXPECT_EQ(second.status, 0) << second.err;
         EXPECT_EQ(lines("order"), (std::vector<std::string>{"1:1", "2:1", "3:1", "4:1"}));
     }

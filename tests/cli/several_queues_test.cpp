@@ -68,7 +68,7 @@ TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
     refused("--exec true --queue a --queue a", "given twice");
     refused("--exec true --queue a --queue b --queue-weights 1", "one weight for each");
     refused("--exec true --queue a --queue b --queue-weights 1,0", "--queue-weights");
-    refused("--exec true --queue a --queue b --fifo-all", "--fifo-all");
+    refused("--exec true --queue a --queue b --all-queues", "--all-queues");
     folder.write("rowq.toml", "[[subscription]]\nexec = 'true'\nworker_pool = 'main'\n");
     refused("--config rowq.toml", "there is no [[worker_pool]]");
 }

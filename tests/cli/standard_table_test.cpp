@@ -66,8 +66,8 @@ TEST_P(StandardTable, has_the_variants_of_init) {
         Registration registration;
     };
     const std::vector<Variant> variants{
-        {"--claim row-lock --fifo",
-         {.name = "ordered", .claim = ClaimStrategy::row_lock, .fifo_order = FifoOrder::strict},
+        {"--claim row-lock --order queue",
+         {.name = "ordered", .claim = ClaimStrategy::row_lock, .order = Ordering::queue},
          {"row-lock", "", FifoOrder::strict}},
         {"--claim advisory --keep-done --partition-key",
          {.name = "keyed",
@@ -145,7 +145,7 @@ TEST_P(StandardTable, is_created_by_several_brokers_at_once) {
 
 TEST_P(StandardTable, does_not_wait_for_writers_once_it_exists) {
     auto owner = broker();
-    const StandardTableOptions ordered{.name = "ordered", .fifo_order = FifoOrder::strict};
+    const StandardTableOptions ordered{.name = "ordered", .order = Ordering::queue};
     const StandardTableOptions keyed{.partition_key = true, .trigger = true};
     for (const auto& options : {ordered, keyed}) {
         create_standard_table(owner, options);
@@ -172,7 +172,7 @@ TEST_P(StandardTable, refuses_other_tables_and_settings) {
     for (const auto& invalid : std::vector<StandardTableOptions>{
              {.name = ""},
              {.lock_key = "{id}"},
-             {.claim = ClaimStrategy::advisory, .fifo_order = FifoOrder::strict},
+             {.claim = ClaimStrategy::advisory, .order = Ordering::queue},
              {.claim = ClaimStrategy::row_lock, .distributed = true}})
         EXPECT_EQ(code_of(invalid), ErrorCode::invalid_config);
     EXPECT_EQ(code_of({}), std::nullopt);

@@ -1,4 +1,4 @@
-// expect: "fifo" ... fifo requires a queue column: declare it first
+// expect: "order" ... order by queue requires a queue column: declare it first
 #include <rowq/table.hpp>
 
-constexpr auto jobs = rowq::table("jobs").id("id").fifo();
+constexpr auto jobs = rowq::table("jobs").id("id").order(rowq::Ordering::queue_relaxed);

@@ -29,8 +29,11 @@ constexpr auto rows = rowq::table<Transfer>("transfers")
 constexpr auto keys = rowq::table("jobs").id("id").payload("payload").lock_key("{a}-{b}");
 
 constexpr auto apart = rowq::table("jobs").id("id").isolation(rowq::Isolation::serializable);
-constexpr auto in_order =
-    rowq::table("jobs").id("id").queue("q").isolation(rowq::Isolation::read_committed).fifo();
+constexpr auto in_order = rowq::table("jobs")
+                              .id("id")
+                              .queue("q")
+                              .isolation(rowq::Isolation::read_committed)
+                              .order(rowq::Ordering::queue_relaxed);
 
 static_assert(rowq::detail::Access::description(leases).count == 10);
 static_assert(rows.row_mode && !keys.row_mode);

@@ -77,7 +77,7 @@ TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
     admin().set_limit({.queue = "slow", .rate = Rate{1, 1h, 2}});
     auto worker = broker();
     // One worker, because a concurrent claim may have begun before the last token was taken.
-    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
+    worker.subscribe(jobs({.fifo = true}), all_queues, record()).poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
     run_another_job("fast", "a");
@@ -86,7 +86,7 @@ TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
     // A process that does not know of the empty bucket gives the job back, once.
     worker.stop();
     auto late = broker();
-    late.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
+    late.subscribe(jobs({.fifo = true}), all_queues, record()).poll_interval(often);
     late.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::released));
     run_another_job("fast", "a");
@@ -104,7 +104,10 @@ TEST_P(AdmittedInOrder, each_ordered_key_has_its_own_rate) {
     admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
     auto first = broker(), second = broker();
     for (auto* worker : {&first, &second}) {
-        worker->subscribe(keyed(), "q", record()).ordered_by_key().workers(3).poll_interval(often);
+        worker->subscribe(keyed(), "q", record())
+            .order(Ordering::key_relaxed)
+            .workers(3)
+            .poll_interval(often);
         worker->start();
     }
     ASSERT_TRUE(eventually_left("3", 1)) << recorder->troubles();
@@ -117,7 +120,11 @@ TEST_P(AdmittedInOrder, an_ordered_key_goes_on_when_its_next_token_is_due) {
     add_keys("aaaa");
     admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{10, 1s, 1}});
     auto worker = broker();
-    worker.subscribe(keyed(), "q", record()).ordered_by_key().workers(2).poll_interval(1h).drain();
+    worker.subscribe(keyed(), "q", record())
+        .order(Ordering::key_relaxed)
+        .workers(2)
+        .poll_interval(1h)
+        .drain();
     const auto begun = std::chrono::steady_clock::now();
     worker.run();
     EXPECT_EQ(started(), "1 2 3 4");
@@ -128,7 +135,7 @@ TEST_P(AdmittedInOrder, a_limit_that_cannot_be_enforced_stops_only_its_own_group
     add_keys("a", "limited");
     admin().set_limit({.queue = "limited", .per_key = true, .rate = Rate{1, 1h}});
     auto worker = broker();
-    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).poll_interval(often);
+    worker.subscribe(jobs({.fifo = true}), all_queues, record()).poll_interval(often);
     worker.start();
     run_another_job("other", "a");
     EXPECT_TRUE(eventually_left("1", 1));
@@ -143,7 +150,9 @@ TEST_P(AdmittedInOrder, a_fifo_queue_waits_for_the_rate_of_its_first_key) {
     add_keys("abac");
     admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h}});
     auto worker = broker();
-    worker.subscribe(keyed().fifo(), "q", record()).workers(2).poll_interval(often);
+    worker.subscribe(keyed().order(Ordering::queue_relaxed), "q", record())
+        .workers(2)
+        .poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
     admin().remove_limit("q", true);
@@ -156,7 +165,7 @@ TEST_P(AdmittedInOrder, fair_keys_keep_their_order) {
     auto worker = broker();
     worker.subscribe(keyed(), "q", record())
         .fair()
-        .ordered_by_key()
+        .order(Ordering::key_relaxed)
         .max_in_flight(1)
         .sync_settle()
         .drain();
@@ -172,7 +181,7 @@ TEST_P(AdmittedInOrder, the_jobs_of_a_paused_group_are_not_claimed) {
     add_keys("aa", "busy");
     admin().pause("paused");
     auto worker = broker();
-    worker.subscribe(jobs({.fifo = true}), fifo_all, record()).workers(2).poll_interval(often);
+    worker.subscribe(jobs({.fifo = true}), all_queues, record()).workers(2).poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_left("1, 2", 2)) << recorder->troubles();
     run_another_job("busy", "a");
@@ -186,7 +195,7 @@ TEST_P(Admitted, a_custom_claim_keeps_to_a_limit_per_key) {
     admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
     auto worker = broker();
     worker.subscribe(keyed(), "q", record())
-        .unordered_keys()
+        .order(Ordering::none)
         .sql({.claim = "SELECT id FROM jobs ORDER BY id DESC LIMIT {limit}"})
         .poll_interval(often);
     worker.start();
@@ -240,7 +249,11 @@ TEST_P(Admitted, a_dead_letter_needs_no_attempt_limit) {
     const auto handler = [](const std::string&, const Delivery& delivery) {
         return delivery.attempt() < 3 ? retry() : dead_letter();
     };
-    worker.subscribe(jobs(), "q", handler).dead_letter("dead").lease(10s).unordered_keys().drain();
+    worker.subscribe(jobs(), "q", handler)
+        .dead_letter("dead")
+        .lease(10s)
+        .order(Ordering::none)
+        .drain();
     worker.run();
     EXPECT_EQ(count("queue = 'dead'"), 1);
 }

@@ -340,7 +340,7 @@ TEST_P(Buckets, keys_run_in_order_and_within_their_limit) {
                 .push_many({"1", "2", "3"}, {.partition_key = key});
         broker.subscribe(jobs(), queue, handle)
             .workers(4)
-            .unordered_keys(queue == "limited")
+            .order(queue == "limited" ? Ordering::none : Ordering::key_local)
             .poll_interval(often)
             .drain();
     }

@@ -183,9 +183,8 @@ TEST_P(LeaseRoles, whole_second_lease_is_renewed_and_fences_a_stale_worker) {
 
 TEST_P(LeaseRoles, delays_in_whole_seconds_are_never_short) {
     create_tasks("available_at int, created_at bigint");
-    const auto described = tasks()
-                               .due_at(epoch_seconds("available_at"))
-                               .created_at(epoch_milliseconds("created_at"));
+    const auto described =
+        tasks().due_at(epoch_seconds("available_at")).created_at(epoch_milliseconds("created_at"));
     Broker worker = broker();
     Publisher<std::string> publisher(worker, described);
     publisher.push("now");
@@ -221,8 +220,7 @@ TEST_P(LeaseRoles, descriptions_are_compared_with_constraints_and_rows) {
     session().run("INSERT INTO tasks (payload, state, run_at) VALUES ('a', 'pending', 1700000000)");
     expect_refused(
         tasks().status("state", {.pending = "pending", .done = "done"}), {"\"state\"", "\"sent\""});
-    expect_refused(
-        tasks().due_at(epoch_milliseconds("run_at")), {"\"run_at\"", "epoch_seconds"});
+    expect_refused(tasks().due_at(epoch_milliseconds("run_at")), {"\"run_at\"", "epoch_seconds"});
     EXPECT_EQ(drain(tasks().status("state", {.pending = "pending", .done = "sent"})), Texts{"a"});
 }
 

@@ -17,7 +17,8 @@ TEST(ConnectionUrls, invalid_urls_are_rejected_without_leaking_the_password) {
          {"", "nonsense", "postgresql", "://", "postgresql//u:hunter2@h/d"}) {
         const auto error = error_at(url);
         ASSERT_TRUE(error) << url;
-        EXPECT_TRUE(error->code() == ErrorCode::connect || error->code() == ErrorCode::missing_driver)
+        EXPECT_TRUE(
+            error->code() == ErrorCode::connect || error->code() == ErrorCode::missing_driver)
             << error->what();
         EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
     }

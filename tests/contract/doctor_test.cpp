@@ -138,8 +138,8 @@ protected:
 
     // Does what `rowq init` does.
     [[nodiscard]] rowq::Table<void> initialize(
-        ClaimStrategy claim, const std::string& name, std::optional<FifoOrder> order = {}) {
-        detail::sql::InitOptions init{.table = name, .fifo_order = order};
+        ClaimStrategy claim, const std::string& name, Ordering order = Ordering::key_local) {
+        detail::sql::InitOptions init{.table = name, .order = order};
         if (claim == ClaimStrategy::row_lock) init.strategy = ClaimStrategy::row_lock;
         if (claim == ClaimStrategy::advisory) {
             init.strategy = ClaimStrategy::advisory;
@@ -205,7 +205,7 @@ ROWQ_CASES(DoctorOnSqlite, lease_cases_on({Server::sqlite}));
 
 TEST_P(Doctor, finds_nothing_in_new_tables_and_explains_their_statements) {
     std::vector tables{initialize(strategy(), "plain")};
-    if (!advisory()) tables.push_back(initialize(strategy(), "ordered", FifoOrder::strict));
+    if (!advisory()) tables.push_back(initialize(strategy(), "ordered", Ordering::queue));
     for (const auto& table : tables) {
         Broker own = broker();
         const Admin admin(own, table, {.dead_letter = "failed"});
@@ -360,7 +360,7 @@ TEST_P(DoctorOnEachDatabase, reports_failing_and_overdue_schedules) {
 }
 
 TEST_P(DoctorOnEachDatabase, reports_a_dead_job_that_blocks_a_strict_fifo_group) {
-    const auto table = initialize(strategy(), "ordered", FifoOrder::strict);
+    const auto table = initialize(strategy(), "ordered", Ordering::queue);
     session().run("INSERT INTO ordered (id, queue, payload) VALUES"
                   " (1, 'blocked', ''), (2, 'blocked', ''), (3, 'free', ''), (4, 'free', '')");
     session().run("UPDATE ordered SET failed_at = retry_after WHERE id IN (1, 4)");
@@ -378,7 +378,7 @@ TEST_P(DoctorOnSqlite, reports_blocked_keys_and_failing_claims_of_live_workers) 
     const auto table = jobs({.partition_key = true}).failed_at("processed_at");
     Broker worker = broker();
     worker.subscribe(table, "q", [](const std::string&) {})
-        .ordered_by_key(FifoOrder::strict)
+        .order(Ordering::key)
         .poll_interval(often);
     worker.start();
     EXPECT_TRUE(eventually([&] {

@@ -204,7 +204,7 @@ TEST_P(ExplainRows, names_the_head_of_a_fifo_group) {
         return std::string("none");
     };
     const auto plain = table;
-    table = plain.fifo(FifoOrder::strict);
+    table = plain.order(Ordering::queue);
     insert_range(session(), 1, 3);
     EXPECT_EQ(head_of(1), "none");
     EXPECT_EQ(reason_codes(explain(3)), "behind_fifo_head jobs_ahead");
@@ -213,16 +213,16 @@ TEST_P(ExplainRows, names_the_head_of_a_fifo_group) {
     EXPECT_EQ(head_of(3), "1 delayed");
     update(1, "failed_at = " + instant_from_now(database(), 0));
     EXPECT_EQ(head_of(3), "1 dead");
-    table = plain.fifo(FifoOrder::strict_skip_dead);
+    table = plain.order(Ordering::queue_skip_dead);
     EXPECT_EQ(head_of(3), "2 due");
 
     // The job in flight holds up even those that sort before it.
-    table = plain.fifo();
+    table = plain.order(Ordering::queue_relaxed);
     update(3, "locked_until = " + literal(far_future));
     EXPECT_EQ(head_of(2), "3 running");
 
     table = jobs()
-                .fifo(FifoOrder::strict)
+                .order(Ordering::queue)
                 .status("status", {.pending = "new", .done = "ok", .dead = "dead"});
     session().run(
         "UPDATE jobs SET status = 'new', locked_until = NULL, retry_after = '2020-01-01 00:00:00.000000'");
@@ -482,7 +482,7 @@ TEST_P(ExplainOnPostgres, takes_the_order_by_key_from_heartbeats) {
     add({.id = 2, .account = "ada"});
     add({.id = 3, .account = "bob"});
     update(1, "failed_at = now()");
-    subscribe_blocked().workers(2).ordered_by_key(FifoOrder::strict);
+    subscribe_blocked().workers(2).order(Ordering::key);
     workers->start();
     const auto reason = await_reasons(2, "behind_fifo_head");
     EXPECT_EQ(reason.message, "FIFO group ada waits for its head, job 1, which is dead.");
@@ -491,7 +491,7 @@ TEST_P(ExplainOnPostgres, takes_the_order_by_key_from_heartbeats) {
 TEST_P(ExplainOnPostgres, takes_the_fifo_order_from_heartbeats) {
     create_control_tables();
     const auto plain = table;
-    table = plain.fifo();
+    table = plain.order(Ordering::queue_relaxed);
     insert_range(session(), 1, 2);
     subscribe_blocked();
     workers->start();

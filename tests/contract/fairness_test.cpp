@@ -404,7 +404,9 @@ TEST_P(FairOnSqlite, unordered_keys_run_side_by_side_in_claim_order) {
     add_jobs("'b'", 1);
     Gate gate;
     Broker broker = this->broker();
-    record(broker, tenants(), [&](const Delivery&) { gate.wait(); }).unordered_keys().workers(2);
+    record(broker, tenants(), [&](const Delivery&) { gate.wait(); })
+        .order(Ordering::none)
+        .workers(2);
     broker.start();
     EXPECT_TRUE(eventually([&] { return started() == "aa"; })) << started();
     gate.open();
@@ -420,9 +422,12 @@ TEST_P(FairOnSqlite, unsupported_combinations_are_refused) {
         EXPECT_NE(text.find(words), std::string::npos) << words << ": " << text;
     };
     refuses(jobs(), "fair needs a partition key", [](Subscription s) { s.fair(); });
-    refuses(tenants().fifo(), "the queue's order", [](Subscription s) { s.fair(); });
-    refuses(tenants(), "opposite", [](Subscription s) { s.unordered_keys().ordered_by_key(); });
-    refuses(tenants(), "weight", [](Subscription s) { s.fair({{"a", 2}}).ordered_by_key(); });
+    refuses(tenants().order(Ordering::queue_relaxed), "the queue's order", [](Subscription s) {
+        s.fair();
+    });
+    refuses(tenants(), "weight", [](Subscription s) {
+        s.fair({{"a", 2}}).order(Ordering::key_relaxed);
+    });
     refuses(tenants(), "both choose the jobs", [](Subscription s) {
         s.fair().sql({.claim = "SELECT id FROM jobs"});
     });

@@ -235,12 +235,12 @@ TEST_P(FifoByLease, recommends_an_index_to_find_the_job_in_flight) {
 }
 
 // One subscription consumes all FIFO groups.
-class FifoAll : public Fifo {
+class AllQueues : public Fifo {
 protected:
     Subscription work_all(Broker& broker, std::function<void(const Delivery&)> handler) {
         return broker
             .subscribe(
-                fifo(), fifo_all,
+                fifo(), all_queues,
                 [this, handler = std::move(handler)](const std::string&, const Delivery& delivery) {
                     {
                         const std::lock_guard lock(mutex_);
@@ -273,11 +273,11 @@ private:
     std::vector<std::string> order_;
 };
 
-ROWQ_CASES(FifoAll, cases_where([](const Case& c) {
+ROWQ_CASES(AllQueues, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(FifoAll, groups_run_concurrently_and_each_in_order_across_brokers) {
+TEST_P(AllQueues, groups_run_concurrently_and_each_in_order_across_brokers) {
     constexpr int groups = 12, rows = 10;
     Broker one = this->broker(), other = this->broker();
     for (Broker* broker : {&one, &other})
@@ -298,7 +298,7 @@ TEST_P(FifoAll, groups_run_concurrently_and_each_in_order_across_brokers) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class FifoAllByLease : public FifoAll {};
+class FifoAllByLease : public AllQueues {};
 ROWQ_CASES(FifoAllByLease, cases_of(ClaimStrategy::lease));
 
 // Otherwise a stalled holder could resume and renew its lease while another job of the group runs.
@@ -316,7 +316,7 @@ TEST_P(FifoAllByLease, an_ended_lease_is_cleared_before_another_row_of_its_group
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }
 
-TEST_P(FifoAll, a_group_that_is_stuck_or_full_delays_no_other) {
+TEST_P(AllQueues, a_group_that_is_stuck_or_full_delays_no_other) {
     for (int id = 1; id <= 20; ++id) add({.id = id, .queue = "b_full"});
     add({.id = 21, .queue = "a_stuck"});
     add({.id = 22, .queue = "a_stuck"});
@@ -336,7 +336,7 @@ TEST_P(FifoAll, a_group_that_is_stuck_or_full_delays_no_other) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 25));
 }
 
-TEST_P(FifoAll, skips_a_group_that_another_subscription_is_running) {
+TEST_P(AllQueues, skips_a_group_that_another_subscription_is_running) {
     add({.id = 1});
     Gate gate;
     Broker single = this->broker(), all = this->broker();
@@ -354,7 +354,7 @@ TEST_P(FifoAll, skips_a_group_that_another_subscription_is_running) {
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
-TEST_P(FifoAll, leaves_dead_letters_alone_and_drains_without_them) {
+TEST_P(AllQueues, leaves_dead_letters_alone_and_drains_without_them) {
     for (int id = 1; id <= 6; ++id) add({.id = id, .queue = id % 2 == 0 ? "even" : "odd"});
     Broker broker = this->broker();
     work_all(
@@ -372,7 +372,7 @@ TEST_P(FifoAll, leaves_dead_letters_alone_and_drains_without_them) {
     EXPECT_EQ(count(), 3);
 }
 
-TEST_P(FifoAll, a_locked_head_does_not_delay_other_groups) {
+TEST_P(AllQueues, a_locked_head_does_not_delay_other_groups) {
     for (const int id : {1, 2, 3}) add({.id = id, .queue = "g" + std::to_string(id)});
     const auto other = database().connect();
     if (!sqlite()) other->run("BEGIN; SELECT id FROM jobs WHERE id = 1 FOR UPDATE");
@@ -383,7 +383,7 @@ TEST_P(FifoAll, a_locked_head_does_not_delay_other_groups) {
     if (!sqlite()) other->run("COMMIT");
 }
 
-TEST_P(FifoAll, jobs_with_a_null_group_are_ignored) {
+TEST_P(AllQueues, jobs_with_a_null_group_are_ignored) {
     session().run(of(
         "ALTER TABLE jobs ALTER queue DROP NOT NULL; INSERT INTO jobs(queue, payload) VALUES(NULL, 'x')",
         "SELECT 1",
@@ -396,7 +396,7 @@ TEST_P(FifoAll, jobs_with_a_null_group_are_ignored) {
     EXPECT_EQ(order(), std::vector<std::string>{"q"});
 }
 
-TEST_P(FifoAll, visits_more_groups_than_one_scan_returns) {
+TEST_P(AllQueues, visits_more_groups_than_one_scan_returns) {
     constexpr int groups = 230;
     for (int id = 1; id <= groups; ++id) {
         const bool due = id > groups - 2;
@@ -413,7 +413,7 @@ TEST_P(FifoAll, visits_more_groups_than_one_scan_returns) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
 }
 
-TEST_P(FifoAll, a_delayed_job_holds_up_no_group_or_key) {
+TEST_P(AllQueues, a_delayed_job_holds_up_no_group_or_key) {
     order_by_account(database());
     const auto by_key = jobs({.partition_key = true});
     const auto by_id = jobs({.fifo = true}).order_by("id");
@@ -423,18 +423,18 @@ TEST_P(FifoAll, a_delayed_job_holds_up_no_group_or_key) {
         add({.id = 2, .priority = variant == 2 ? 0 : 5, .account = "a"});
         Broker broker = this->broker();
         const auto handler = [](const std::string&) {};
-        if (variant == 0) broker.subscribe(jobs({.fifo = true}), fifo_all, handler);
-        if (variant == 1) broker.subscribe(by_key, "q", handler).ordered_by_key();
-        if (variant == 2) broker.subscribe(by_id, fifo_all, handler);
+        if (variant == 0) broker.subscribe(jobs({.fifo = true}), all_queues, handler);
+        if (variant == 1) broker.subscribe(by_key, "q", handler).order(Ordering::key_relaxed);
+        if (variant == 2) broker.subscribe(by_id, all_queues, handler);
         broker.start();
         EXPECT_TRUE(eventually([&] { return count("id = 2") == 0; })) << variant;
     }
 }
 
-TEST_P(FifoAll, needs_a_table_described_as_fifo) {
+TEST_P(AllQueues, needs_a_table_described_as_fifo) {
     Broker broker = this->broker();
     const auto error =
-        error_of([&] { broker.subscribe(jobs(), fifo_all, [](const std::string&) {}); });
+        error_of([&] { broker.subscribe(jobs(), all_queues, [](const std::string&) {}); });
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }

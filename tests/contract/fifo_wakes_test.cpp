@@ -29,7 +29,7 @@ TEST_P(FifoWakes, find_each_row_of_each_group) {
     Broker broker = this->broker();
     broker
         .subscribe(
-            jobs({.retry_after = false, .fifo = true}), fifo_all,
+            jobs({.retry_after = false, .fifo = true}), all_queues,
             [](const std::string&, const Delivery& delivery) { return second_time(delivery); })
         .workers(3)
         .poll_interval(1h);
@@ -54,7 +54,7 @@ TEST_P(FifoWakes, find_each_row_of_each_key) {
             jobs({.retry_after = false, .partition_key = true}), "q",
             [](const std::string&, const Delivery& delivery) { return second_time(delivery); })
         .workers(3)
-        .ordered_by_key()
+        .order(Ordering::key_relaxed)
         .poll_interval(1h);
     broker.start();
     for (int id = 1; id <= rows; ++id) {
@@ -70,7 +70,8 @@ TEST_P(FifoWakes, find_each_row_of_each_key) {
 TEST_P(FifoWakes, invalid_group_names_are_harmless) {
     Broker broker = this->broker();
     broker
-        .subscribe(jobs({.retry_after = false, .fifo = true}), fifo_all, [](const std::string&) {})
+        .subscribe(
+            jobs({.retry_after = false, .fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(1h);
     broker.start();
     for (int id = 1; id <= 5; ++id) {

@@ -231,7 +231,7 @@ TEST_P(FinishedFifoRows, are_skipped_in_key_order) {
     Roles roles = id_order;
     roles.partition_key = true;
     require_account(database());
-    subscription.ordered_by_key = true;
+    roles.order = Ordering::key_relaxed;
     create_recommended_indexes(roles);
     expect_few_reads(roles);
 }
@@ -243,7 +243,7 @@ TEST_P(FinishedFifoRows, do_not_hide_groups_behind_a_large_blocked_one) {
     session().run("UPDATE jobs SET retry_after = " + literal(far_future));
     for (int id = 501; id <= 506; ++id) add({.id = id, .queue = id % 2 == 0 ? "a" : "z"});
     Broker worker = broker();
-    worker.subscribe(jobs(roles), fifo_all, [](const std::string&) {}).poll_interval(often);
+    worker.subscribe(jobs(roles), all_queues, [](const std::string&) {}).poll_interval(often);
     worker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }

@@ -101,15 +101,15 @@ TEST_P(JobKinds, that_are_unknown_are_not_locked_by_the_claims_that_pass_them) {
 
 TEST_P(JobKinds, that_are_unknown_keep_their_place_in_order) {
     if (advisory()) return; // it has no FIFO groups
-    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict}) {
+    for (const auto order : {Ordering::queue_relaxed, Ordering::queue}) {
         push("old", "a"), push("new", "b"), push("old", "c");
         std::string seen;
         Kinds kinds;
         auto kind = kinds.add("old", [&](const std::string& text) { seen += text; });
-        drain(kinds, table().fifo(order));
+        drain(kinds, table().order(order));
         EXPECT_EQ(seen, "a");
         kind.alias("new");
-        drain(kinds, table().fifo(order));
+        drain(kinds, table().order(order));
         EXPECT_EQ(seen, "abc");
     }
 }
@@ -142,7 +142,8 @@ TEST_P(JobKinds, have_their_own_attempts_backoff_timeout_and_middleware) {
     EXPECT_EQ(counter->kinds, "twice twice ");
     EXPECT_EQ(recorder->count(Event::Kind::started), 2U + 4 + 1 + 1);
     EXPECT_EQ(recorder->count(Event::Kind::timed_out), 1U);
-    EXPECT_EQ(count("failed_at IS NULL AND retry_after > " + instant_from_now(database(), 3'000)), 1);
+    EXPECT_EQ(
+        count("failed_at IS NULL AND retry_after > " + instant_from_now(database(), 3'000)), 1);
 }
 
 TEST_P(JobKinds, give_up_after_25_attempts_by_default_but_run_older_jobs_once_more) {
@@ -167,7 +168,8 @@ TEST_P(JobKinds, are_explained_if_no_worker_knows_them) {
     worker.subscribe(table(), "q", kinds);
     worker.start();
     const Admin admin(worker, table());
-    EXPECT_TRUE(eventually([&] { return admin.explain(id).reasons.front().code == "unknown_kind"; }));
+    EXPECT_TRUE(
+        eventually([&] { return admin.explain(id).reasons.front().code == "unknown_kind"; }));
 }
 
 TEST_P(JobKinds, are_set_by_schedules_and_per_job_of_a_batch) {
@@ -175,7 +177,8 @@ TEST_P(JobKinds, are_set_by_schedules_and_per_job_of_a_batch) {
     migrate(worker, {.table = "jobs"});
     const std::vector<NewJob<std::string>> batch{{"1"}, {"2", {.kind = "own"}}};
     Publisher<std::string>(worker, table(), "q").push_many(batch, {.kind = "common"});
-    EXPECT_EQ(count("job_class = 'own' AND payload = '2' OR job_class = 'common' AND payload = '1'"), 2);
+    EXPECT_EQ(
+        count("job_class = 'own' AND payload = '2' OR job_class = 'common' AND payload = '1'"), 2);
     worker.schedule(table(), {.name = "tick", .every = 1s, .queue = "q", .kind = "report"});
     worker.start();
     EXPECT_TRUE(eventually([&] { return count("job_class = 'report'") > 0; }));

@@ -23,7 +23,7 @@ protected:
         const auto handler = [&](const std::string& payload) {
             if (payload != "next" && ++runs == 1) finish.wait();
         };
-        auto subscription = roles.fifo ? worker.subscribe(jobs(roles), FifoAll{}, handler)
+        auto subscription = roles.fifo ? worker.subscribe(jobs(roles), AllQueues{}, handler)
                                        : worker.subscribe(jobs(roles), "q", handler);
         subscription.workers(2).poll_interval(often).lease(1s).sql(
             {.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id} AND "

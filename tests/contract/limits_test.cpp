@@ -131,7 +131,7 @@ TEST_P(Limited, a_saturated_key_does_not_block_other_keys) {
         advisory() ? describe(ClaimStrategy::row_lock, {.partition_key = true}).lock_key("job-{id}")
                    : keyed_jobs();
     auto first = broker(), second = broker();
-    first.subscribe(table, "q", handler).workers(3).unordered_keys();
+    first.subscribe(table, "q", handler).workers(3).order(Ordering::none);
     second.subscribe(table, "q", handler).workers(3).fair();
     first.start();
     second.start();

@@ -141,7 +141,7 @@ TEST_P(Scrapes, answer_while_the_table_is_locked_or_missing) {
 TEST_P(Scrapes, have_one_set_of_series_for_all_fifo_groups) {
     for (int id = 1; id <= 5; ++id) add({.id = id, .queue = "group" + std::to_string(id)});
     observed->subscribe(
-        jobs({.priority = false, .fifo = true}), fifo_all, [](const std::string&) {});
+        jobs({.priority = false, .fifo = true}), all_queues, [](const std::string&) {});
     observed->start();
     EXPECT_TRUE(becomes(queue_series("rowq_jobs_started_total", "jobs"), 5));
     EXPECT_EQ(exporter->text().find("group"), std::string::npos);

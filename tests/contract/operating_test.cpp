@@ -744,7 +744,7 @@ TEST_P(OperatingFifo, a_paused_group_does_not_hold_up_the_others) {
     add({.id = 3, .queue = "b"});
     admin().pause("a");
     auto worker = broker();
-    worker.subscribe(mortal_jobs({.fifo = true}), fifo_all, [](const std::string&) {})
+    worker.subscribe(mortal_jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));

@@ -1,6 +1,7 @@
 // Batch handlers on FIFO groups and ordered keys.
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
+#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
@@ -17,6 +18,7 @@
 
 namespace rowq::test { namespace {
 
+using detail::FifoOrder;
 using namespace std::chrono_literals;
 
 class OrderedBatches : public QueueTest {
@@ -64,7 +66,7 @@ protected:
     template <class Handler>
     Subscription subscribe(Broker& worker, Handler run, FifoOrder order = FifoOrder::strict) {
         return worker.subscribe(keyed(), "q", std::move(run))
-            .ordered_by_key(order)
+            .order(detail::key_ordering(order))
             .sync_settle()
             .poll_interval(often);
     }
@@ -149,7 +151,7 @@ TEST_P(OrderedBatches, follow_the_priorities_of_a_fifo_group) {
 TEST_P(OrderedBatches, are_shared_by_all_fifo_groups) {
     for (int id = 1; id <= 6; ++id) add({.id = id, .queue = id <= 3 ? "a" : "b"});
     auto worker = broker();
-    worker.subscribe(jobs({.fifo = true}), fifo_all, handler()).batch(4).sync_settle().drain();
+    worker.subscribe(jobs({.fifo = true}), all_queues, handler()).batch(4).sync_settle().drain();
     worker.run();
     EXPECT_EQ(seen(), "[1 2 4 5][3 6]");
 }
@@ -190,7 +192,7 @@ TEST_P(OrderedBatches, end_before_a_dead_job) {
     session().run("UPDATE jobs SET processed_at = retry_after WHERE id = 3");
     auto worker = broker();
     worker.subscribe(keyed().failed_at("processed_at"), "q", handler())
-        .ordered_by_key(FifoOrder::strict)
+        .order(Ordering::key)
         .drain();
     worker.run();
     EXPECT_EQ(seen(), "[1 2]");
@@ -285,7 +287,7 @@ TEST_P(OrderedBatches, wait_until_they_are_full_also_with_fairness) {
         add_keys("aa");
         auto worker = broker();
         auto subscription = worker.subscribe(keyed(), "q", handler());
-        (fair ? subscription.fair() : subscription.ordered_by_key())
+        (fair ? subscription.fair() : subscription.order(Ordering::key_relaxed))
             .batch(3)
             .batch_wait(1h)
             .poll_interval(often);
@@ -319,7 +321,7 @@ TEST_P(OrderedBatches, keep_the_order_across_brokers_and_failures) {
     auto first = broker(), second = broker();
     for (auto* worker : {&first, &second}) {
         worker->subscribe(keyed(), "q", run)
-            .ordered_by_key(FifoOrder::strict)
+            .order(Ordering::key)
             .batch(16)
             .workers(3)
             .poll_interval(often);
@@ -344,7 +346,7 @@ TEST_P(OrderedBatches, take_five_round_trips_at_most) {
         if (calls == 30) worker.request_stop();
     };
     worker.subscribe(keyed(), "q", run)
-        .ordered_by_key(FifoOrder::strict)
+        .order(Ordering::key)
         .batch(100)
         .workers(64)
         .poll_interval(1h);

@@ -114,14 +114,14 @@ TEST_P(Outbox, header_columns_are_written_and_merged) {
 TEST_P(Outbox, binary_ids_work_in_fifo_groups_named_by_uuids) {
     if (advisory()) return; // has no FIFO groups
     create(binary_uuid);
-    const auto events = outbox().queue("entity").fifo();
+    const auto events = outbox().queue("entity").order(Ordering::queue_relaxed);
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, events, awkward_id);
     const std::vector ids{publisher.push("1"), publisher.push("2"), publisher.push("3")};
     std::vector<Id> seen;
     broker
         .subscribe(
-            events, fifo_all,
+            events, all_queues,
             [&](const std::string&, const Delivery& job) { seen.push_back(job.id()); })
         .poll_interval(often)
         .drain();

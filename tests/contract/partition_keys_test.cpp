@@ -285,12 +285,12 @@ TEST_P(RowsWithoutKey, run_concurrently) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
 }
 
-// ordered_by_key() extends per-key ordering across brokers.
+// Order by key extends per-key ordering across brokers.
 class OrderedByKey : public PartitionKeys {
 protected:
     [[nodiscard]] std::optional<Error> refusal(const rowq::Table<void>& table) const {
         Broker broker = this->broker();
-        broker.subscribe(table, "q", [](const std::string&) {}).ordered_by_key();
+        broker.subscribe(table, "q", [](const std::string&) {}).order(Ordering::key_relaxed);
         return start_error(broker);
     }
 };
@@ -311,7 +311,7 @@ TEST_P(OrderedByKey, keeps_per_key_order_across_brokers) {
                 return delivery.queue() == "q" ? ack() : drop();
             })
             .workers(4)
-            .ordered_by_key();
+            .order(Ordering::key_relaxed);
     one.start();
     other.start();
     for (int id = 1; id <= keys * rows; ++id)
@@ -335,7 +335,8 @@ TEST_P(OrderedByKey, same_key_in_different_queues_is_independent) {
     Gate gate;
     Broker broker = this->broker();
     for (const char* group : {"q", "other"})
-        broker.subscribe(keyed(), group, [&](const std::string&) { gate.wait(); }).ordered_by_key();
+        broker.subscribe(keyed(), group, [&](const std::string&) { gate.wait(); })
+            .order(Ordering::key_relaxed);
     broker.start();
     EXPECT_TRUE(eventually_reported(Event::Kind::started, 2)) << recorder->troubles();
     gate.open();
@@ -353,7 +354,7 @@ TEST_P(OrderedByKey, dead_lettering_frees_the_key) {
         })
         .max_attempts(2)
         .dead_letter("failed")
-        .ordered_by_key()
+        .order(Ordering::key_relaxed)
         .drain();
     broker.run();
     EXPECT_EQ(started("failed"), (Ids{1, 1, 2, 3})) << recorder->troubles();
@@ -367,7 +368,7 @@ TEST_P(OrderedByKey, recommended_indexes_resolve_the_warnings) {
     const auto warnings = [&] {
         auto recorded = std::make_shared<Recorder>();
         Broker broker(database().url(), options().observer(recorded));
-        work(broker, [](const Delivery&) { return ack(); }).ordered_by_key();
+        work(broker, [](const Delivery&) { return ack(); }).order(Ordering::key_relaxed);
         broker.start();
         std::vector<std::string> texts;
         for (const auto& warning : recorded->all(Event::Kind::warning))

@@ -203,7 +203,7 @@ TEST_P(PartitionedFifo, keeps_strict_order) {
         return run(job);
     };
     drain_each_layout(10, [&](Broker& consumer) {
-        return consumer.subscribe(with_status().fifo(FifoOrder::strict), fifo_all, handler);
+        return consumer.subscribe(with_status().order(Ordering::queue), all_queues, handler);
     });
 }
 

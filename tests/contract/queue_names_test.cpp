@@ -13,14 +13,14 @@ ROWQ_CASES(QueueNames, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(QueueNames, fifo_all_finds_queues_with_unusual_names) {
+TEST_P(QueueNames, all_queues_finds_queues_with_unusual_names) {
     const std::vector<std::string> names{"",     " ",      "!", "#general", "$x",   "(none)",
                                          "*",    "+49170", "-", "-5",       "-Inf", "0",
                                          "NULL", "a",      "~", "\xC3\xBC"};
     for (std::size_t i = 0; i < names.size(); ++i)
         add({.id = static_cast<long long>(i + 1), .queue = names[i]});
     Broker broker = this->broker();
-    broker.subscribe(jobs({.fifo = true}), fifo_all, [](const std::string&) {})
+    broker.subscribe(jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, names.size())) << recorder->troubles();

@@ -178,7 +178,7 @@ TEST_P(ReceivingLeases, a_received_job_is_renewed_and_can_time_out_or_be_cancell
 TEST_P(ReceivingLeases, gets_the_head_of_each_ordered_key) {
     order_by_account(database());
     for (int id = 1; id <= 6; ++id) add({.id = id, .account = std::to_string(id % 3)});
-    subscribe(jobs({.partition_key = true})).ordered_by_key();
+    subscribe(jobs({.partition_key = true})).order(Ordering::key_relaxed);
     worker->start();
     auto heads = take(3);
     for (const auto& head : heads) EXPECT_LE(std::get<std::int64_t>(head.delivery.id()), 3);

@@ -31,9 +31,9 @@ protected:
         EXPECT_EQ(refusal(1).cause(), ErrorCause::lock_not_available);
         auto waiting = std::async(std::launch::async, [&] { return run(1, WaitPolicy::wait); });
         EXPECT_TRUE(eventually([&] {
-            return std::ranges::any_of(own_events->all(Event::Kind::warning), [](const auto& event) {
-                return event.text.starts_with("waiting for job 1");
-            });
+            return std::ranges::any_of(
+                own_events->all(Event::Kind::warning),
+                [](const auto& event) { return event.text.starts_with("waiting for job 1"); });
         }));
         EXPECT_EQ(own_events->count(Event::Kind::started), 0U);
         gate.open();

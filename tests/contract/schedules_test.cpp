@@ -171,10 +171,8 @@ TEST_P(Schedules, enqueue_a_job_that_is_due_although_the_hosts_clock_is_ahead) {
     session().run(
         "CREATE TABLE tasks (id " + of("uuid", "text", "char(36)") +
         " PRIMARY KEY, run_at bigint NOT NULL, body text)");
-    const auto tasks = table("tasks")
-                           .id("id", uuid)
-                           .due_at(epoch_seconds("run_at"), generated)
-                           .payload("body");
+    const auto tasks =
+        table("tasks").id("id", uuid).due_at(epoch_seconds("run_at"), generated).payload("body");
     const Admin adopted(*client, tasks);
     adopted.add_schedule({.name = "s", .every = long_interval});
     make_due();

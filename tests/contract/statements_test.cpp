@@ -167,7 +167,8 @@ TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
                       "(1, 'a', 7, '2020-01-01 00:00:00.000000', 'x')");
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(2, 'a', NULL, '2020-01-02 00:00:00.000000', 'x')");
-        const auto s = statements(detail::TableSpec(detail::Access::description(describe(strategy))));
+        const auto s =
+            statements(detail::TableSpec(detail::Access::description(describe(strategy))));
         std::vector<std::string> recorded;
         for (const char* id : {"1", "2"}) {
             const Arguments arguments{
@@ -237,8 +238,8 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
     create_table(database());
     session().run("INSERT INTO jobs(id, account, retry_after, payload) VALUES "
                   "(1, 'b', '2020-01-01 00:00:00.000000', 'x')");
-    const auto s =
-        statements(detail::TableSpec(detail::Access::description(describe(ClaimStrategy::advisory))));
+    const auto s = statements(
+        detail::TableSpec(detail::Access::description(describe(ClaimStrategy::advisory))));
     const auto looked_at = [&] {
         return run(
             std::get<sql::FileLockPlan>(s.claim).recheck,

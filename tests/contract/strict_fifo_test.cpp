@@ -1,6 +1,7 @@
 // Strict FIFO order: no job overtakes a head that is delayed, backing off or dead.
 #include "sql/recommended_indexes.hpp"
 #include "support/matrix.hpp"
+#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/json.hpp>
@@ -10,6 +11,7 @@
 
 namespace rowq::test { namespace {
 
+using detail::FifoOrder;
 using namespace std::chrono_literals;
 
 class StrictFifo : public QueueTest {
@@ -47,8 +49,9 @@ protected:
                     ? table.status("state", {.pending = 0, .running = 1, .done = 2, .dead = 3})
                           .order_by("seq")
                     : table.failed_at("failed_at");
-        return shape.reads == Reads::keys ? table.partition_key("name")
-                                          : table.queue("name").fifo(shape.order);
+        return shape.reads == Reads::keys
+                   ? table.partition_key("name")
+                   : table.queue("name").order(detail::queue_ordering(shape.order));
     }
 
     void create_events() {
@@ -87,11 +90,11 @@ protected:
             if (job == "1" && delivery.attempt() <= failures) throw std::runtime_error("not yet");
         };
         Broker consumer = broker();
-        auto subscription = shape.reads == Reads::one_group
-                                ? consumer.subscribe(events(), "a", handler)
-                            : shape.reads == Reads::all_groups
-                                ? consumer.subscribe(events(), fifo_all, handler)
-                                : consumer.subscribe(events(), handler).ordered_by_key(shape.order);
+        auto subscription =
+            shape.reads == Reads::one_group ? consumer.subscribe(events(), "a", handler)
+            : shape.reads == Reads::all_groups
+                ? consumer.subscribe(events(), all_queues, handler)
+                : consumer.subscribe(events(), handler).order(detail::key_ordering(shape.order));
         subscription.workers(2).max_attempts(3).backoff(20ms, 20ms).poll_interval(5ms).drain();
         consumer.run();
         return runs;
@@ -148,7 +151,7 @@ TEST_P(StrictFifo, an_undecodable_head_is_not_passed_over) {
     Broker consumer = broker();
     consumer
         .subscribe(
-            jobs({.retry_after = false}).fifo(FifoOrder::strict), "q", [](const nlohmann::json&) {})
+            jobs({.retry_after = false}).order(Ordering::queue), "q", [](const nlohmann::json&) {})
         .drain();
     consumer.run();
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
@@ -164,7 +167,7 @@ TEST_P(StrictFifoOptions, a_dead_letter_queue_unblocks_the_group_with_a_warning)
     insert_range(session(), 1, 2);
     Broker consumer = broker();
     consumer
-        .subscribe(jobs().fifo(FifoOrder::strict), "q", [](const std::string&) { return retry(); })
+        .subscribe(jobs().order(Ordering::queue), "q", [](const std::string&) { return retry(); })
         .max_attempts(1)
         .dead_letter("failed")
         .drain();
@@ -176,7 +179,7 @@ TEST_P(StrictFifoOptions, a_dead_letter_queue_unblocks_the_group_with_a_warning)
 TEST_P(StrictFifoOptions, ordering_by_the_due_time_is_refused) {
     Broker consumer = broker();
     consumer.subscribe(
-        jobs().order_by("retry_after").fifo(FifoOrder::strict), "q", [](const std::string&) {});
+        jobs().order_by("retry_after").order(Ordering::queue), "q", [](const std::string&) {});
     const auto error = start_error(consumer);
     ASSERT_TRUE(error);
     EXPECT_NE(error->text().find("changes with each retry"), std::string::npos);

@@ -115,7 +115,7 @@ TEST_P(RejectedFifoClaims, do_not_block_other_fifo_groups) {
         of("'g' || (id % 20)", "'g' || (id % 20)", "concat('g', id % 20)"));
     refuse_updates_of("old.id <= 10");
     Broker broker = this->broker();
-    broker.subscribe(jobs({.fifo = true}), fifo_all, [](const std::string&) {})
+    broker.subscribe(jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(std::chrono::hours(1));
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 30)) << recorder->troubles();

@@ -2,6 +2,7 @@
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
 #include "support/matrix.hpp"
+#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
@@ -20,6 +21,7 @@
 
 namespace rowq::test { namespace {
 
+using detail::FifoOrder;
 using namespace std::chrono_literals;
 
 class UniqueJobs : public QueueTest {
@@ -387,7 +389,8 @@ TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_i
     require_account(database());
     for (const auto order : {FifoOrder::relaxed, FifoOrder::strict}) {
         for (const bool by_key : {false, true}) {
-            const auto table = by_key ? jobs({.partition_key = true}) : jobs().fifo(order);
+            const auto table = by_key ? jobs({.partition_key = true})
+                                      : jobs().order(detail::queue_ordering(order));
             const auto send = [&](const std::string& payload, int priority) {
                 const PushOptions values{.priority = priority, .columns = {{"account", "x"}}};
                 return publisher->push_unique("key", payload, {OnConflict::follow, {}, values})
@@ -406,7 +409,7 @@ TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_i
                                             return retry_after(10ms);
                                         })
                                     .poll_interval(often);
-            if (by_key) subscription.ordered_by_key(order);
+            if (by_key) subscription.order(detail::key_ordering(order));
             worker.start();
             ASSERT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
             worker.stop();
@@ -416,7 +419,7 @@ TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_i
 }
 
 TEST_P(UniqueJobsInOrder, strict_order_survives_deferral_and_redrive) {
-    const auto table = jobs().fifo(FifoOrder::strict);
+    const auto table = jobs().order(Ordering::queue);
     add_pair();
     add({.id = 3, .payload = "c"});
     const Admin admin(*pushing, table);
@@ -438,7 +441,7 @@ TEST_P(UniqueJobsInOrder, a_cancelled_job_keeps_its_place_in_a_strict_key) {
     std::string seen;
     Broker worker = broker();
     worker.subscribe(table, "q", [&](const std::string& payload) { seen += payload; })
-        .ordered_by_key(FifoOrder::strict)
+        .order(Ordering::key)
         .drain();
     worker.run();
     EXPECT_EQ(seen, "ab");
@@ -447,7 +450,7 @@ TEST_P(UniqueJobsInOrder, a_cancelled_job_keeps_its_place_in_a_strict_key) {
 TEST_P(UniqueJobsInOrder, a_job_that_waits_for_a_later_one_is_no_head) {
     insert_range(session(), 1, 2);
     session().run("UPDATE jobs SET unique_key = 'key', unique_slot = 2 - id");
-    EXPECT_EQ(drain(jobs().fifo(FifoOrder::strict)), (Texts{"2", "1"}));
+    EXPECT_EQ(drain(jobs().order(Ordering::queue)), (Texts{"2", "1"}));
 }
 
 class UniqueKeys : public UniqueJobs {};

@@ -120,8 +120,8 @@ private:
         auto subscription = subscribe(broker, choice, log);
         subscription.workers(choice.workers)
             .poll_interval(choice.poll_interval)
-            .sync_settle(choice.settles_each)
-            .ordered_by_key(choice.order == Order::ordered_by_key);
+            .sync_settle(choice.settles_each);
+        if (choice.order == Order::ordered_by_key) subscription.order(Ordering::key_relaxed);
         if (choice.capped) subscription.max_attempts(3).dead_letter("failed");
         broker.start();
     }

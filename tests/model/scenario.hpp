@@ -1,6 +1,8 @@
 // The features of one run of the model-based test. The test and its workers derive them from the seed.
 #pragma once
 
+#include "table/description.hpp"
+
 #include <rowq/limit.hpp>
 #include <rowq/standard_table.hpp>
 
@@ -16,6 +18,7 @@
 
 namespace rowq::test::model {
 
+using detail::FifoOrder;
 // Microseconds of the monotonic clock, which all processes of a machine share.
 using Time = std::int64_t;
 inline constexpr Time never = INT64_MAX;
@@ -83,7 +86,8 @@ struct Scenario {
             .name = "jobs",
             .claim = strategy,
             .lock_key = locks_keys ? "key-{partition_key}" : "",
-            .fifo_order = order >= Order::queue ? std::optional(fifo_order) : std::nullopt,
+            .order =
+                order >= Order::queue ? detail::queue_ordering(fifo_order) : Ordering::key_local,
             .partition_key = true,
             .keep_done = keeps_done,
             .unique_keys = unique};

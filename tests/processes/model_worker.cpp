@@ -59,7 +59,7 @@ public:
           broker_(
               url, BrokerOptions().observer(log_).lease(scenario.has_faults ? short_lease : 60s)) {
         if (scenario.order == Order::all_queues) {
-            configure(subscribe(fifo_all));
+            configure(subscribe(all_queues));
         } else {
             for (const auto& queue : queues) configure(subscribe(queue));
         }
@@ -119,8 +119,9 @@ private:
             subscription.workers(WorkerPool{"shared", scenario_.workers});
         else if (scenario_.driver != Driver::receiver)
             subscription.workers(scenario_.workers);
-        if (scenario_.order == Order::none) subscription.unordered_keys();
-        if (scenario_.order == Order::keys) subscription.ordered_by_key(scenario_.fifo_order);
+        if (scenario_.order == Order::none) subscription.order(rowq::Ordering::none);
+        if (scenario_.order == Order::keys)
+            subscription.order(detail::key_ordering(scenario_.fifo_order));
         if (scenario_.fair) subscription.fair();
         if (scenario_.waits_for_batches) subscription.batch_wait(15ms);
     }

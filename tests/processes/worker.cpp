@@ -203,7 +203,7 @@ void serve(const Arguments& arguments) {
     const Handler handler(arguments, history);
     const auto subscribe = [&](auto handle) {
         return fifo == "all"
-                   ? broker.subscribe(table, fifo_all, std::move(handle))
+                   ? broker.subscribe(table, all_queues, std::move(handle))
                    : broker.subscribe(table, arguments.text("queue", "q"), std::move(handle));
     };
     const bool numbered = arguments.text("url").starts_with("postgres");
@@ -223,8 +223,8 @@ void serve(const Arguments& arguments) {
                     : subscribe(handler);
     subscription.workers(static_cast<std::size_t>(arguments.number("workers", 1)))
         .poll_interval(std::chrono::milliseconds(arguments.number("poll_ms", 20)))
-        .drain(arguments.number("drain", 0) == 1)
-        .ordered_by_key(fifo == "key");
+        .drain(arguments.number("drain", 0) == 1);
+    if (fifo == "key") subscription.order(Ordering::key_relaxed);
     if (fair) subscription.fair();
     if (arguments.number("careless", 0) == 1)
         subscription.sql({.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id}"});

@@ -67,7 +67,8 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
     const auto add = [&](std::string_view ending, const rowq::detail::Description& description,
                          std::string dead_letter) {
         tables.push_back(
-            {name + "_" + std::string(ending), detail::TableSpec(description), std::move(dead_letter)});
+            {name + "_" + std::string(ending), detail::TableSpec(description),
+             std::move(dead_letter)});
     };
     const auto with_strategy = [&](auto table) {
         if (strategy == ClaimStrategy::lease) return table.locked_until("locked_until");
@@ -132,10 +133,10 @@ std::vector<DescribedTable> described_tables() {
     tables.push_back(
         {"lease_quoted",
          detail::TableSpec(detail::Access::description(rowq::table("main.Two \"Words\"")
-                                                       .id("The \"Id\"")
-                                                       .queue("select")
-                                                       .locked_until("lease end")
-                                                       .payload("payload"))),
+                                                           .id("The \"Id\"")
+                                                           .queue("select")
+                                                           .locked_until("lease end")
+                                                           .payload("payload"))),
          "it's dead"});
     return tables;
 }
@@ -150,8 +151,7 @@ detail::sql::Catalog catalog_of(Server server, const DescribedTable& described) 
     sql::CatalogIndex claim{"claim", {}, ""};
     if (const auto* queue = described.table.queue_column()) claim.columns.push_back(*queue);
     for (const auto role :
-         {detail::Role::queue, detail::Role::priority, detail::Role::due_at,
-          detail::Role::id}) {
+         {detail::Role::queue, detail::Role::priority, detail::Role::due_at, detail::Role::id}) {
         if (described.table.has(role)) claim.columns.push_back(described.table.column(role));
     }
     catalog.indexes.push_back(std::move(claim));

@@ -95,7 +95,8 @@ rowq::Table<void> describe(ClaimStrategy strategy, const Roles& roles, std::stri
     if (roles.partition_key) table = table.partition_key("account", generated);
     if (strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (strategy == ClaimStrategy::advisory) table = table.lock_key("accounts-{account}");
-    if (roles.fifo) table = table.fifo();
+    if (roles.order) table = table.order(*roles.order);
+    if (roles.fifo) table = table.order(Ordering::queue_relaxed);
     if (roles.isolation) table = table.isolation(*roles.isolation);
     return table;
 }

@@ -33,6 +33,7 @@ struct Roles {
     bool partition_key = false; // uses the account column
     bool fifo = false;
     std::optional<Isolation> isolation = {};
+    std::optional<Ordering> order = {};
 };
 
 // Columns and defaults: id, queue ('q'), priority (0), retry_after, attempt (1), locked_until,

@@ -67,8 +67,8 @@ TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
         bucket_refusals(leased, {}, detail::db::Kind::mysql), "a bucket column needs PostgreSQL");
     EXPECT_EQ(bucket_refusals(base), "the row-lock strategy");
     EXPECT_EQ(bucket_refusals(base.lock_key("{id}")), "the advisory strategy");
-    const std::string ordered = "ordered delivery (fifo or ordered_by_key)";
-    EXPECT_EQ(bucket_refusals(leased.queue("queue").fifo()), ordered);
+    const std::string ordered = "order across processes";
+    EXPECT_EQ(bucket_refusals(leased.queue("queue").order(rowq::Ordering::queue_relaxed)), ordered);
 
     const auto with = [&](auto change) {
         detail::SubscriptionOptions options;
@@ -76,7 +76,7 @@ TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
         return bucket_refusals(leased.partition_key("key"), options);
     };
     EXPECT_EQ(with([](auto& o) { o.custom.where = "true"; }), "");
-    EXPECT_EQ(with([](auto& o) { o.ordered_by_key = true; }), ordered);
+    EXPECT_EQ(bucket_refusals(leased.partition_key("key").order(rowq::Ordering::key)), ordered);
     EXPECT_EQ(with([](auto& o) { o.fair = true; }), "fair");
     EXPECT_EQ(with([](auto& o) { o.custom.drop = "SELECT 1"; }), "custom SQL other than where");
     EXPECT_EQ(

@@ -69,8 +69,8 @@ TEST_F(ConfigChecks, partition_key_may_be_null_unless_jobs_are_ordered_by_it) {
     catalog.columns.push_back({"tenant", "text"});
     const auto keyed = request(jobs.partition_key("tenant"));
     EXPECT_TRUE(check_columns(keyed, dialect, catalog).empty());
-    options.ordered_by_key = true;
-    EXPECT_EQ(check_columns(keyed, dialect, catalog).size(), 1U);
+    const auto ordered = request(jobs.partition_key("tenant").order(rowq::Ordering::key));
+    EXPECT_EQ(check_columns(ordered, dialect, catalog).size(), 1U);
 }
 
 TEST(Findings, errors_are_thrown_together_and_warnings_are_not) {

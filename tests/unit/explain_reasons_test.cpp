@@ -83,7 +83,7 @@ TEST_F(ExplainReasons, a_stopping_process_is_no_worker) {
 
 TEST_F(ExplainReasons, a_fifo_head_is_decisive_only_if_it_cannot_run_either) {
     facts.live.workers.clear();
-    facts.fifo_head = FifoHead{{.id = 3, .state = JobState::due}, "q", FifoOrder::strict};
+    facts.fifo_head = FifoHead{{.id = 3, .state = JobState::due}, "q", Ordering::queue};
     facts.ahead = {1};
     EXPECT_EQ(codes(), "no_worker behind_fifo_head");
     facts.fifo_head->job = {

@@ -167,13 +167,13 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
 TEST(Descriptions, map_roles_to_columns) {
     using detail::Role;
     const detail::TableSpec table(detail::Access::description(jobs()
-                                                              .queue("queue", generated)
-                                                              .priority("weight")
-                                                              .due_at("due", generated)
-                                                              .attempt("tries", generated)
-                                                              .processed_at("done")
-                                                              .headers("meta")
-                                                              .payload("body")));
+                                                                  .queue("queue", generated)
+                                                                  .priority("weight")
+                                                                  .due_at("due", generated)
+                                                                  .attempt("tries", generated)
+                                                                  .processed_at("done")
+                                                                  .headers("meta")
+                                                                  .payload("body")));
     EXPECT_EQ(table.schema(), "");
     EXPECT_EQ(table.relation(), "jobs");
     EXPECT_EQ(table.column(Role::id), "id");
@@ -207,10 +207,10 @@ TEST(Descriptions, determine_the_claim_strategy) {
 TEST(Descriptions, name_roles_as_the_builder_does) {
     using detail::Role;
     const std::vector<std::string_view> names{
-        "id",           "queue",         "priority", "due_at", "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",       "payload",     "status",  "locked_by",
-        "failed_at",    "last_error",    "errors",        "created_at",  "bucket",  "unique_key",
-        "unique_slot", "kind",  "order_by",      "header_column", "data"};
+        "id",           "queue",         "priority", "due_at",        "attempt", "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",       "status",  "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",    "bucket",  "unique_key",
+        "unique_slot",  "kind",          "order_by", "header_column", "data"};
     for (std::size_t i = 0; i < names.size(); ++i)
         EXPECT_EQ(to_string(static_cast<Role>(i)), names[i]);
     EXPECT_EQ(names.size(), static_cast<std::size_t>(Role::data) + 1);

@@ -35,7 +35,7 @@ protected:
              {std::pair("lease", leased.isolation(Isolation::repeatable_read)),
               {"row lock", plain},
               {"advisory", plain.lock_key("{id}")},
-              {"fifo", leased.fifo()},
+              {"fifo", leased.order(rowq::Ordering::queue_relaxed)},
               {"serializable", leased.isolation(Isolation::serializable)}}) {
             if (check(cluster, table).empty()) names.insert(name);
         }
@@ -69,11 +69,11 @@ TEST_F(TopologyRules, several_writers_allow_what_certification_protects) {
 TEST_F(TopologyRules, tidb_allows_nothing) {
     EXPECT_EQ(allowed({ClusterKind::tidb, Routing::any_node}), Names());
     EXPECT_EQ(allowed({ClusterKind::tidb, Routing::one_node}), Names());
-    EXPECT_EQ(check({ClusterKind::tidb}, plain.fifo()).size(), 1U);
+    EXPECT_EQ(check({ClusterKind::tidb}, plain.order(rowq::Ordering::queue_relaxed)).size(), 1U);
 }
 
 TEST_F(TopologyRules, refusal_names_the_topology_and_what_works) {
-    const auto findings = check({ClusterKind::galera}, plain.fifo());
+    const auto findings = check({ClusterKind::galera}, plain.order(rowq::Ordering::queue_relaxed));
     ASSERT_EQ(findings.size(), 2U);
     EXPECT_EQ(findings[0].code, ErrorCode::invalid_config);
     EXPECT_EQ(
@@ -96,8 +96,9 @@ TEST_F(TopologyRules, foreign_tables_are_refused_by_name) {
 }
 
 TEST_F(TopologyRules, ordered_keys_count_as_ordered_delivery) {
-    options.ordered_by_key = true;
-    EXPECT_EQ(check({ClusterKind::galera}, leased.partition_key("key")).size(), 1U);
+    EXPECT_EQ(
+        check({ClusterKind::galera}, leased.partition_key("key").order(rowq::Ordering::key)).size(),
+        1U);
 }
 
 #if ROWQ_WITH_MYSQL

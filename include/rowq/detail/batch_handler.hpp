@@ -141,7 +141,8 @@ template <class C, class TableType, class F>
             return batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec)));
     } else if constexpr (check_handler<Checked, F>()) {
         return single_handler(
-            std::make_shared<F>(std::move(handler)), make_decoder<JobTypeOf<F>>(table, std::move(codec)));
+            std::make_shared<F>(std::move(handler)),
+            make_decoder<JobTypeOf<F>>(table, std::move(codec)));
     }
     return {}; // a static_assert has rejected the handler
 }

@@ -2,9 +2,9 @@
 // at compile time and at run time.
 #pragma once
 
-#include <rowq/fifo_order.hpp>
 #include <rowq/id_format.hpp>
 #include <rowq/isolation.hpp>
+#include <rowq/ordering.hpp>
 #include <rowq/time_format.hpp>
 
 #include <array>
@@ -65,7 +65,7 @@ struct Column {
     bool generated = false;
     TimeFormat format = TimeFormat::timestamp;
     bool is_lease_start = false;   // declared as locked_at
-    bool may_be_missing = false; // standard tables of older versions lack it
+    bool may_be_missing = false;   // standard tables of older versions lack it
     bool infers_generated = false; // TOML omits `generated`, so `rowq push` asks the catalog
 };
 
@@ -90,8 +90,7 @@ struct Description {
     std::array<std::optional<StatusCode>, 4> statuses{}; // indexed by Status
     std::optional<std::chrono::milliseconds> lease = {}; // declared with locked_at
     int first_attempt = 1;                               // the attempt column's value in a new job
-    bool fifo = false;
-    FifoOrder fifo_order = FifoOrder::relaxed;
+    Ordering order = Ordering::key_local;
     std::optional<Isolation> isolation = {};
     std::optional<IdFormat> id_format = {};
     bool row_json = false;

@@ -180,8 +180,7 @@ template <class F, class Decode>
     Handler erased;
     erased.writes = takes_tx<F>;
     // The handler is shared because it may be move-only.
-    erased.call = [shared = std::move(handler),
-                   decode = std::move(decode)](Delivery& delivery) {
+    erased.call = [shared = std::move(handler), decode = std::move(decode)](Delivery& delivery) {
         auto job = decode(Access::state(delivery).content);
         return call(*shared, delivery, job);
     };

@@ -101,11 +101,11 @@ std::size_t report_dead_heads(Examination& exam, const TableSpec& table, const s
     return heads.size();
 }
 
-// The description does not say whether subscriptions order jobs by key, but their heartbeats do.
+// The description may not say whether subscriptions order jobs by key, but their heartbeats do.
 bool is_strict_by_key(const LiveState& live, const std::string& queue) {
     return std::ranges::any_of(live.workers, [&](const WorkerInfo& worker) {
         return std::ranges::any_of(worker.subscriptions, [&](const WorkerSubscription& one) {
-            return one.ordered_by_key && one.fifo_order == "strict" && one.serves(queue);
+            return one.order == Ordering::key && one.serves(queue);
         });
     });
 }

@@ -283,6 +283,8 @@ bool has_fair_worker(const LiveState& live, std::string_view queue) {
 }
 
 TableSpec with_order_of_workers(TableSpec table, const JobFacts& facts, std::string_view queue) {
+    if (groups_by_key(table.ordering()) && table.keyed())
+        table.order_by_key(fifo_order_of(table.ordering()));
     if (table.fifo()) return table;
     const auto& live = facts.live;
     if (table.keyed() && has_fair_worker(live, queue)) {
@@ -291,12 +293,12 @@ TableSpec with_order_of_workers(TableSpec table, const JobFacts& facts, std::str
     }
     for (const auto& worker : live.workers) {
         for (const auto& subscription : worker.subscriptions) {
-            const auto order = parse_fifo_order(subscription.fifo_order);
-            if (!order || !subscription.serves(queue)) continue;
-            if (subscription.ordered_by_key && table.keyed())
-                table.order_by_key(*order);
-            else if (!subscription.ordered_by_key && table.has(Role::queue))
-                table.order_by_queue(*order);
+            const Ordering order = subscription.order;
+            if (!has_groups(order) || !subscription.serves(queue)) continue;
+            if (groups_by_key(order) && table.keyed())
+                table.order_by_key(fifo_order_of(order));
+            else if (groups_by_queue(order) && table.has(Role::queue))
+                table.set_ordering(order);
             return table;
         }
     }
@@ -375,7 +377,7 @@ public:
                                        : job_.queue;
     }
 
-    [[nodiscard]] FifoOrder order() const noexcept { return table_.fifo_order(); }
+    [[nodiscard]] Ordering order() const noexcept { return table_.ordering(); }
 
     // Whether the workers are fair, so that scan() counts only jobs with the same partition key.
     [[nodiscard]] bool within_key() const noexcept { return table_.reads_by_key(); }
@@ -586,7 +588,7 @@ void FactGatherer::find_earlier_jobs(const JobTables& tables) {
     const QueuePosition position(tables.target(), facts_);
     const bool due = facts_.job.value().state == JobState::due;
     // In relaxed order, a delayed job has no place in line yet.
-    if (!due && position.order() == FifoOrder::relaxed) return;
+    if (!due && fifo_order_of(position.order()) == FifoOrder::relaxed) return;
     const auto peers = position.running_peers();
     facts_.running_with_lock_key = peers.with_lock_key;
     facts_.running_with_partition_key = peers.with_partition_key;

@@ -4,7 +4,7 @@
 #include "admin/job_tables.hpp"
 #include "admin/limits.hpp"
 
-#include <rowq/fifo_order.hpp>
+#include <rowq/ordering.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -51,7 +51,7 @@ struct ClaimColumns {
 struct FifoHead {
     JobInfo job = {};
     std::string group = {};
-    FifoOrder order = FifoOrder::relaxed;
+    Ordering order = Ordering::queue_relaxed;
 };
 
 struct JobFacts {

@@ -141,7 +141,7 @@ private:
 
     const JobFacts& facts_;
     std::vector<Subscriber> subscribers_; // of the job's queue and kind, unless they are stopping
-    std::set<std::string> other_kinds_; // that the queue's other subscribers handle
+    std::set<std::string> other_kinds_;   // that the queue's other subscribers handle
     std::vector<Reason> reasons_;
 };
 
@@ -580,7 +580,9 @@ void ReasonList::add_key_lock() {
 void ReasonList::add_partition_key() {
     const auto& peer = facts_.running_with_partition_key;
     if (!peer || facts_.fifo_head) return;
-    const auto unordered = [](const Subscriber& one) { return one.subscription->unordered_keys; };
+    const auto unordered = [](const Subscriber& one) {
+        return one.subscription->order == Ordering::none;
+    };
     if (std::ranges::any_of(subscribers_, unordered)) return;
     const auto key = as_text(facts_.columns.partition_key).value_or("");
     reasons_.push_back(

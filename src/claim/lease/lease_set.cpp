@@ -307,7 +307,8 @@ std::map<Id, Timestamp> LeaseSet::send(
         return lock_and_renew(round, transaction, std::move(inputs), tokens);
     };
     // extend() runs during a settlement, so the short renewal response timeout does not apply.
-    const auto timeouts = extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout} : limits();
+    const auto timeouts =
+        extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout} : limits();
     db::retry_on_conflict(
         queue_.database, [&] { return queue_.database.transact(work, timeouts); });
     return tokens;

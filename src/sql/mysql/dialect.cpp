@@ -78,8 +78,8 @@ public:
             {"", "x..."}};
     }
 
-    QueuePlan plan(
-        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
+    QueuePlan plan(const TableSpec& table, const Catalog& catalog, std::string_view dead_letter)
+        const override {
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
     }
     // The empty subquery gives the result of COALESCE the column's collation.
@@ -257,7 +257,8 @@ std::string Mysql::list_of(
     return list.empty() ? "(NULL,NULL)" : list;
 }
 
-std::vector<std::string> Mysql::schema_warnings(const TableSpec& table, const Catalog& catalog) const {
+std::vector<std::string> Mysql::schema_warnings(
+    const TableSpec& table, const Catalog& catalog) const {
     auto texts = index_advice(*this, table, catalog);
     for (auto& text : mysql_type_warnings(*this, table, catalog)) texts.push_back(std::move(text));
     return texts;

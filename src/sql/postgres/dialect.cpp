@@ -169,8 +169,8 @@ public:
             {"SELECT decode(replace(unnest(CAST(", " AS text[])), '-', ''), 'hex')"}};
     }
 
-    QueuePlan plan(
-        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
+    QueuePlan plan(const TableSpec& table, const Catalog& catalog, std::string_view dead_letter)
+        const override {
         return postgres_plan({*this, table, catalog, dead_letter});
     }
     std::string advisory_key_is_free(const TableSql& t) const override {
@@ -331,7 +331,8 @@ public:
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
     std::optional<Statement> missing_privileges(
-        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        const TableSpec& table, const Catalog& catalog,
+        std::string_view dead_letter) const override {
         return postgres_missing_privileges(*this, table, catalog, dead_letter);
     }
     std::vector<std::string> type_problems(

@@ -70,8 +70,8 @@ public:
         return {{"rowq_uuid_text(", ")"}, {"SELECT rowq_uuid_bytes(value) FROM json_each(", ")"}};
     }
 
-    QueuePlan plan(
-        const TableSpec& table, const Catalog& catalog, std::string_view dead_letter) const override {
+    QueuePlan plan(const TableSpec& table, const Catalog& catalog, std::string_view dead_letter)
+        const override {
         return sqlite_plan({*this, table, catalog, dead_letter});
     }
     Sql appended_error(const std::string& column) const override {

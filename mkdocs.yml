@@ -48,6 +48,7 @@ nav:
           - Schedule recurring jobs: docs/enqueue-jobs/schedules.md
           - Deduplicate jobs: docs/enqueue-jobs/unique-jobs.md
       - Handle jobs:
+          - Route kinds of jobs: docs/handle-jobs/kinds.md
           - Set timeouts and add middleware: docs/handle-jobs/handlers.md
           - Commit writes with the ack: docs/handle-jobs/transactions.md
           - Handle jobs in batches: docs/handle-jobs/batches.md

@@ -1,4 +1,4 @@
-// F8 to F10: what claims cost with order, behind finished jobs, and behind jobs that wait for a key.
+// F8 to F10 and N1: what claims cost with order and kinds, behind finished jobs, and behind jobs that wait for a key.
 #include "support/eventually.hpp"
 #include "support/gate.hpp"
 #include "support/old_snapshot.hpp"
@@ -115,6 +115,28 @@ double rate_behind_held_keys(const WorkloadCase& run, long long waiting) {
     return watch.jobs_per_second();
 }
 
+// With no kinds, one handler takes all jobs.
+double rate_with_kinds(const WorkloadCase& run, int count) {
+    const bool fast = run.strategy == ClaimStrategy::lease || run.server == Server::sqlite;
+    const auto jobs = static_cast<long long>((fast ? 100'000 : 15'000) * run.options.duration.count());
+    const auto database = database_with_jobs(run.server, jobs);
+    database->session().run(fmt::format("UPDATE jobs SET account = id % {}", std::max(count, 1)));
+    analyze(*database);
+    const auto errors = std::make_shared<ErrorCounter>();
+    Stopwatch watch({.jobs = jobs, .duration = run.options.duration});
+    Broker broker(url_of(*database), BrokerOptions().observer(errors));
+    const auto handler = [&](const std::string&) {
+        if (!watch.handle()) broker.request_stop();
+    };
+    Kinds kinds;
+    for (int i = 0; i < count; ++i) kinds.add(std::to_string(i), handler).max_attempts(5 + i);
+    if (count == 0) kinds.otherwise(handler);
+    broker.subscribe(describe(run.strategy).kind("account"), "q", kinds).dead_letter("dead").workers(8);
+    broker.run();
+    errors->require_none();
+    return watch.jobs_per_second();
+}
+
 } // namespace
 
 void ordered_batches(const WorkloadCase& run) {
@@ -143,6 +165,17 @@ void claims_behind_held_keys(const WorkloadCase& run) {
     for (int round = 0; round < run.options.rounds; ++round)
         rates.add_round(rate_behind_held_keys(run, 100'000), rate_behind_held_keys(run, 0));
     rates.print(run.name(), "jobs/s", "none waiting", {.at_least = 0.7});
+}
+
+void many_kinds(const WorkloadCase& run) {
+    Comparison to_one, to_none;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        const double rate = rate_with_kinds(run, 20);
+        to_one.add_round(rate, rate_with_kinds(run, 1));
+        to_none.add_round(rate, rate_with_kinds(run, 0));
+    }
+    to_one.print(run.name(), "jobs/s", "one kind", {.at_least = 0.95});
+    to_none.print("", "jobs/s", "no routing");
 }
 
 } // namespace rowq::bench

@@ -38,7 +38,7 @@ std::string full_text(std::string_view text, const Error::Details& details) {
 } // namespace
 
 std::string_view to_string(ErrorCode code) noexcept {
-    static constexpr std::array<std::string_view, 16> names{
+    static constexpr std::array<std::string_view, 17> names{
         "connect",
         "schema",
         "invalid_config",

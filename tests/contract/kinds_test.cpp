@@ -70,7 +70,6 @@ TEST_P(JobKinds, reach_typed_handlers_by_their_exact_name_or_alias) {
 }
 
 TEST_P(JobKinds, that_are_unknown_starve_no_others) {
-    create_claim_index(database());
     insert_range(session(), 1, 3'050);
     session().run("UPDATE jobs SET job_class = CASE WHEN id > 3000 THEN 'known' ELSE 'new' END");
     Kinds kinds;
@@ -81,7 +80,6 @@ TEST_P(JobKinds, that_are_unknown_starve_no_others) {
 }
 
 TEST_P(JobKinds, that_are_unknown_are_not_locked_by_the_claims_that_pass_them) {
-    create_claim_index(database());
     for (const auto* kind : {"new", "new", "old"}) push(kind);
     auto old_worker = broker();
     Gate gate;

@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/control.hpp>
 
 #include <future>
 
@@ -47,7 +48,6 @@ protected:
 ROWQ_EVERY_CASE(RunJob);
 
 TEST_P(RunJob, makes_one_attempt_at_that_job_even_before_it_is_due) {
-    create_claim_index(database());
     insert_range(session(), 1, 5);
     add({.id = 6, .priority = 3, .due = far_future});
     add({.id = 7, .queue = "other"});

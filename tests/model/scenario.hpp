@@ -76,6 +76,7 @@ struct Scenario {
                 limit.rate = Rate{per_key ? 20 : 50, std::chrono::seconds(1), 1 + random.below(4)};
             if (limit.concurrency || limit.rate) limits.push_back(limit);
         }
+        routes_kinds = random.percent(70) && driver == Driver::handler;
     }
 
     [[nodiscard]] bool has_groups() const { return order >= Order::keys; }
@@ -107,7 +108,7 @@ struct Scenario {
               {waits_for_batches, "batch_wait"},
               {serializable, "serializable"},
               {keeps_done, "keep done"},
-              {unique, "unique"},
+              {unique, "unique"}, {routes_kinds, "kinds"},
               {operates, "operator"},
               {has_faults, "faults"}}) {
             if (on) text.append(", ").append(name);
@@ -134,6 +135,7 @@ struct Scenario {
     bool unique;     // some pushes have a unique key
     bool operates;   // an operator cancels, deletes, retries, redrives and pauses
     bool has_faults; // workers are killed, restarted and disconnected
+    bool routes_kinds; // and the first worker process does not know one of them
     std::size_t keys;
     std::size_t workers; // per subscription
     std::vector<Limit> limits;

@@ -27,6 +27,8 @@ public:
     Log(std::string worker, const char* path)
         : worker_(std::move(worker)), file_(::open(path, O_WRONLY | O_APPEND | O_CLOEXEC)) {}
 
+    [[nodiscard]] bool is_of_first_worker() const { return worker_ == "1"; }
+
     // One write per line, so that a kill cannot cut it and other workers cannot split it.
     void add(std::string_view event, const Id& id, std::string_view details) const {
         auto line =
@@ -83,13 +85,18 @@ private:
         auto table = standard_table(scenario_.table());
         if (scenario_.serializable) table = table.isolation(Isolation::serializable);
         switch (scenario_.driver) {
-        case Driver::handler:
-            return broker_.subscribe(
-                table, queue, [this](const std::string& job, const Delivery& delivery) {
+        case Driver::handler: {
+            const auto handler = [this](const std::string& job, const Delivery& delivery) {
                     const auto outcome = run({&job, 1}, {&delivery, 1}).front();
                     if (outcome == retry_after(short_delay)) throw std::runtime_error("failed");
                     return outcome;
-                });
+                };
+            if (!scenario_.routes_kinds) return broker_.subscribe(table, queue, handler);
+            Kinds kinds;
+            kinds.add("old", handler);
+            if (!log_->is_of_first_worker()) kinds.add("new", handler);
+            return broker_.subscribe(table, queue, kinds);
+        }
         case Driver::transaction:
             return broker_.subscribe(
                 table, queue, [this](const std::string& job, const Delivery& delivery, Tx& tx) {

@@ -41,12 +41,12 @@ double in_seconds(std::chrono::microseconds duration) {
 
 } // namespace
 
-std::string time_text(Timestamp time) { return detail::format_timestamp(time) + "Z"; }
+std::string time_text(Timestamp time) { return format_timestamp(time) + "Z"; }
 
 std::string value_text(const Value& value) {
     if (const auto* time = std::get_if<Timestamp>(&value)) return time_text(*time);
-    auto text = detail::as_text(value).value_or("NULL");
-    if (detail::is_utf8(text) && text.find('\0') == std::string::npos) return text;
+    auto text = as_text(value).value_or("NULL");
+    if (is_utf8(text) && text.find('\0') == std::string::npos) return text;
     std::string hex = "\\x";
     for (const char byte : text) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));
     return hex;

@@ -1,9 +1,10 @@
 // Shows progress on one terminal line and erases it before any other output.
 #include "bulk_run.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "job_selection.hpp"
 #include "output.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -56,7 +57,7 @@ std::int64_t BulkRun::run(
 }
 
 void print_note(const GlobalOptions& globals, const std::string& text) {
-    if (!globals.quiet) print_error("rowq: " + detail::printable(detail::on_one_line(text)) + "\n");
+    if (!globals.quiet) print_error("rowq: " + printable(on_one_line(text)) + "\n");
 }
 
 } // namespace rowq::cli

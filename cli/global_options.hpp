@@ -1,7 +1,7 @@
 // The options that all commands share, and the error for an invalid command line.
 #pragma once
 
-#include <rowq/detail/description.hpp>
+#include <rowq/any_table.hpp>
 
 #include <map>
 #include <memory>
@@ -27,7 +27,7 @@ struct GlobalOptions {
     bool verbose = false;
     mutable std::shared_ptr<const Config> loaded_config; // see load_config()
     // The results of describe(), which copies of this object share.
-    using Descriptions = std::map<std::string, detail::Description>;
+    using Descriptions = std::map<std::string, AnyTable>;
     std::shared_ptr<Descriptions> described_tables = std::make_shared<Descriptions>();
 };
 

@@ -1,7 +1,7 @@
 // Prints lines, JSON and tables.
 #include "output.hpp"
 
-#include "base/sanitize_text.hpp"
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -34,7 +34,7 @@ void print_error(const std::string& text) noexcept {
 void print_table(
     const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
     for (auto& row : cells) { // control characters in names and ids could break the layout
-        for (auto& cell : row) cell = detail::printable(detail::on_one_line(std::move(cell)));
+        for (auto& cell : row) cell = printable(on_one_line(std::move(cell)));
     }
     std::vector<std::size_t> widths;
     for (const auto& cell : head) widths.push_back(cell.size());

@@ -2,7 +2,6 @@
 #include "table_lookup.hpp"
 
 #include "admin/source.hpp"
-#include "base/sanitize_text.hpp"
 #include "config.hpp"
 #include "connection_options.hpp"
 #include "control/registry.hpp"
@@ -10,6 +9,7 @@
 #include "sql/dialect.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -76,7 +76,7 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
             fmt::format(
                 "{0} was not created by \"rowq init\": it has no column \"retry_after\"; "
                 "pass --config with a file that describes it, which \"rowq adopt {1}\" prints",
-                globals.table, detail::shell_operand(globals.table)));
+                globals.table, shell_operand(globals.table)));
     const bool has_lease = catalog.find("locked_until") != nullptr;
     detail::control::Schema schema(*database, globals.table);
     const auto registered = detail::control::look_up_registration(schema).registration;

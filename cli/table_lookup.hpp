@@ -1,9 +1,7 @@
 // Finds the database, table and queue that the command line selects.
 #pragma once
 
-#include "db/database.hpp"
 #include "global_options.hpp"
-#include "table/description.hpp"
 
 #include <rowq/routes.hpp>
 
@@ -17,21 +15,18 @@ namespace rowq::cli {
 // unless the URL sets `mode`. Used by every command except init and migrate.
 [[nodiscard]] std::string without_file_creation(const std::string& url);
 
-[[nodiscard]] std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals);
-
 // Returns the parsed --config file. The result is cached, because a pipe can be read only once.
 [[nodiscard]] const Config& load_config(const GlobalOptions& globals);
 
 // Returns the table's description from --config if it is there. Otherwise assumes the recommended
 // schema with the registered claim settings, or infers them from the columns. `key` overrides them.
 // Throws Error `schema` if the table does not exist.
-[[nodiscard]] detail::Description describe(
-    const GlobalOptions& globals, const std::string& key = {});
+[[nodiscard]] AnyTable describe(const GlobalOptions& globals, const std::string& key = {});
 
 // Returns the given queue name or "default". For a table without a queue column, returns an empty
 // string, or throws UsageError if a name was given.
 [[nodiscard]] std::string resolve_queue(
-    const detail::Description& description, const std::optional<std::string>& given);
+    const AnyTable& table, const std::optional<std::string>& given);
 
 // Resolves `route` using --config. Without a route, uses --table and `queue`.
 [[nodiscard]] Route resolve_route(

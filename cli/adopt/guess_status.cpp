@@ -1,9 +1,10 @@
 #include "adopt/guess_status.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "sql/column_types.hpp"
 #include "sql/text.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -89,7 +90,7 @@ void guess_words(
     if (!values.empty())
         setting.guess += fmt::format(
             " Rows with these values will be ignored: {}.",
-            detail::shortened(detail::sql::joined(values, ", "), 300));
+            shortened(detail::sql::joined(values, ", "), 300));
 }
 
 } // namespace

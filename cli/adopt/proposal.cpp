@@ -1,7 +1,8 @@
 #include "adopt/proposal.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "duration.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -22,7 +23,7 @@ std::string scalar(const SettingValue& value) {
 // Wraps `text` into lines that start with `prefix`.
 std::string comment_lines(std::string_view prefix, const std::string& text) {
     constexpr std::size_t line_width = 100;
-    std::istringstream words(detail::on_one_line(text));
+    std::istringstream words(on_one_line(text));
     std::string lines;
     std::size_t length = line_width;
     for (std::string word; words >> word; length += word.size() + 1) {
@@ -56,7 +57,7 @@ std::string advice(const Proposal& proposal, std::string_view prefix) {
         prefix, proposal.indexes.empty() ? "The existing indexes are sufficient."
                                          : "To keep claims fast as the table grows, run:"));
     for (const auto& index : proposal.indexes)
-        text += fmt::format("\n{} {};", prefix, detail::on_one_line(index));
+        text += fmt::format("\n{} {};", prefix, on_one_line(index));
     return text;
 }
 

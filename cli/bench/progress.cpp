@@ -1,7 +1,8 @@
 #include "bench/progress.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "output.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -35,7 +36,7 @@ void Progress::note(const std::string& text) {
 void Progress::warn(const std::string& text) {
     if (!notes_.insert(text).second) return;
     clear();
-    print_error(fmt::format("rowq: {}\n", detail::printable(detail::on_one_line(text))));
+    print_error(fmt::format("rowq: {}\n", printable(on_one_line(text))));
 }
 
 // The two extra spaces cover the terminal's echo of Ctrl-C.

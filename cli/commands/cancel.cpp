@@ -1,10 +1,11 @@
 // rowq cancel and rowq delete: end jobs by id, even running ones, or many jobs by filter.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -67,7 +68,7 @@ void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, co
             if (command.bulk.dry_run) object["dry_run"] = true;
             print_json(object);
         } else if (!globals.quiet && !failed) {
-            print_line(detail::printable(detail::on_one_line(sentence)));
+            print_line(printable(on_one_line(sentence)));
         }
         flush_output();
     }

@@ -3,13 +3,13 @@
 
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 #include "config.hpp"
 #include "db/sqlite/url.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/table.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -117,9 +117,7 @@ DoctorReport examine(
     }
 }
 
-void print_untrusted(const std::string& line) {
-    print_line(detail::on_one_line(detail::printable(line)));
-}
+void print_untrusted(const std::string& line) { print_line(on_one_line(printable(line))); }
 
 void print_finding(const Finding& finding) {
     print_untrusted(
@@ -171,7 +169,7 @@ void print_statements(GlobalOptions globals, const AdminOptions& admin) {
             continue;
         }
         print_untrusted(fmt::format("-- {}: {}", globals.table, name));
-        print_line(detail::printable(sql) + ";");
+        print_line(printable(sql) + ";");
         for (const auto& line : split_at(plan, '\n')) print_untrusted("--   " + line);
         print_line("");
     }

@@ -1,8 +1,9 @@
 // rowq explain: says why a job is not running, and what to do about it.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -22,7 +23,7 @@ struct ExplainCommand {
 
 // Stored text must not start a line of its own, where it could pass for a fix.
 void print_explanation_line(std::string line) {
-    print_line(detail::printable(detail::on_one_line(std::move(line))));
+    print_line(printable(on_one_line(std::move(line))));
 }
 
 void print_reason(const Reason& reason) {

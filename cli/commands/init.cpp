@@ -1,9 +1,10 @@
 // rowq init: creates and registers the standard table, or prints the SQL that does.
 #include "admin/init.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "commands/setup_options.hpp"
 #include "sql/create_table.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -56,7 +57,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
         const auto result =
             detail::admin::finish_init(*database, options, is_new, command.ddl.lock_timeout);
         if (!result.warning.empty())
-            print_error(fmt::format("rowq: warning: {}\n", detail::on_one_line(result.warning)));
+            print_error(fmt::format("rowq: warning: {}\n", on_one_line(result.warning)));
         if (globals.json)
             print_json({{"table", options.table}, {"database", database_name(globals)}});
         else if (!globals.quiet)

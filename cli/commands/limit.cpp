@@ -2,11 +2,12 @@
 #include "commands/limit.hpp"
 
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
 #include "config.hpp"
 #include "limit_text.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -30,9 +31,7 @@ struct LimitCommand {
     bool remove = false;
 };
 
-std::string safe_queue_name(const std::string& queue) {
-    return detail::printable(detail::on_one_line(queue));
-}
+std::string safe_queue_name(const std::string& queue) { return printable(on_one_line(queue)); }
 
 std::string limit_subject(const GlobalOptions& globals, const Limit& limit) {
     const auto whole = limit.queue.empty() ? "table " + globals.table : "queue " + limit.queue;

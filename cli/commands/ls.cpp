@@ -1,10 +1,11 @@
 // rowq ls: lists jobs.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+
+#include <rowq/text.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -37,8 +38,7 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
              job.attempt ? std::to_string(*job.attempt) : "-",
              job.due_at ? format_relative_time(*job.due_at - now) : "-"});
         if (workers) cells.back().push_back(job.worker.value_or("-"));
-        if (errors)
-            cells.back().push_back(detail::shortened(job.last_error.value_or("-"), max_preview));
+        if (errors) cells.back().push_back(shortened(job.last_error.value_or("-"), max_preview));
         if (payloads)
             cells.back().push_back(job.payload.value_or("") + (job.payload_truncated ? "..." : ""));
     }

@@ -1,9 +1,9 @@
 // rowq pause and rowq resume: stop and restart a queue or a whole table in every process.
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -30,7 +30,7 @@ void print_pause_state(
         const auto text = !changed ? scope + (paused ? " is paused already" : " is not paused")
                           : paused ? "paused " + scope + "; running jobs will finish"
                                    : "resumed " + scope;
-        print_line(detail::printable(detail::on_one_line(text)));
+        print_line(printable(on_one_line(text)));
     }
     flush_output();
 }
@@ -49,7 +49,7 @@ bool queue_is_in_use(const Admin& admin, const std::string& queue) try {
 
 void warn_about_pause(const GlobalOptions& globals, const std::string& text) {
     if (globals.quiet) return;
-    print_error(fmt::format("rowq: warning: {}\n", detail::printable(detail::on_one_line(text))));
+    print_error(fmt::format("rowq: warning: {}\n", printable(on_one_line(text))));
 }
 
 void run_pause(const GlobalOptions& globals, const PauseScope& queue) {

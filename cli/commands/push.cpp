@@ -49,7 +49,7 @@ struct PushCommand {
 // it.
 std::vector<Value> encode_payload(std::string content) {
     std::vector<Value> row;
-    if (detail::is_utf8(content) && content.find('\0') == std::string::npos)
+    if (is_utf8(content) && content.find('\0') == std::string::npos)
         row.emplace_back(std::move(content));
     else
         row.emplace_back(DefaultCodec<Bytes>{}.decode(std::move(content)));

@@ -78,7 +78,7 @@ Value PushTarget::convert(const std::string& name, Value value) const {
     if (const auto number = detail::as_integer(value); number && detail::sql::is_integer(column))
         return *number;
     if (kind == ValueKind::time && text->find_first_of("TZ+") != std::string::npos) {
-        if (const auto time = detail::parse_timestamp(*text)) return *time;
+        if (const auto time = parse_timestamp(*text)) return *time;
     }
     const bool is_id =
         name == description_.columns.front().name.view(); // the publisher converts it

@@ -1,9 +1,10 @@
 // rowq retry: makes delayed jobs due now.
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -21,12 +22,11 @@ struct RetryCommand {
 // Says why a job that is not delayed cannot be retried.
 std::string retry_obstacle(
     const std::string& table, const Id& id, const std::optional<JobDetails>& found) {
-    const auto name = detail::shell_word(to_string(id));
+    const auto name = shell_word(to_string(id));
     const auto command = [&](std::string_view verb) {
         return fmt::format(
-            "rowq {}{} {}", verb,
-            table == "rowq_jobs" ? "" : " --table " + detail::shell_word(table),
-            detail::shell_operand(to_string(id)));
+            "rowq {}{} {}", verb, table == "rowq_jobs" ? "" : " --table " + shell_word(table),
+            shell_operand(to_string(id)));
     };
     if (!found) return "there is no job " + name;
     switch (found->job.state) {

@@ -2,11 +2,11 @@
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "assignment.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
 
 #include <rowq/schedule.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -51,7 +51,7 @@ std::vector<RunTime> preview_runs(const Schedule& schedule, Timestamp now, std::
 // "2026-11-30 15:04:05 +01:00"
 std::string local_time_text(const RunTime& run) {
     const auto minutes = std::chrono::floor<std::chrono::minutes>(run.utc_offset).count();
-    auto text = detail::format_timestamp(run.time + run.utc_offset);
+    auto text = format_timestamp(run.time + run.utc_offset);
     text.resize(text.size() - (text.ends_with(".000000") ? 7 : 3));
     return fmt::format(
         "{} {}{:02}:{:02}", text, minutes < 0 ? '-' : '+', std::abs(minutes) / 60,
@@ -73,13 +73,13 @@ void report_schedule(
     if (globals.json)
         print_json(object);
     else if (!globals.quiet)
-        print_line(detail::printable(detail::on_one_line(text)));
+        print_line(printable(on_one_line(text)));
     flush_output();
 }
 
 [[noreturn]] void reject_unknown_schedule(const std::string& name) {
     throw std::runtime_error(fmt::format(
-        "there is no schedule \"{}\"; \"rowq schedule ls\" lists them", detail::printable(name)));
+        "there is no schedule \"{}\"; \"rowq schedule ls\" lists them", printable(name)));
 }
 
 void run_schedule_add(const GlobalOptions& globals, const ScheduleCommand& command) {
@@ -146,8 +146,7 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
             {"NAME", "WHEN", "QUEUE", "STATE", "NEXT", "LAST", "LAST JOB", "SKIPPED"},
             std::move(cells));
     if (!failures.empty()) print_line("");
-    for (const auto& failure : failures)
-        print_line(detail::printable(detail::on_one_line(failure)));
+    for (const auto& failure : failures) print_line(printable(on_one_line(failure)));
     flush_output();
 }
 

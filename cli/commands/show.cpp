@@ -1,9 +1,10 @@
 // rowq show: prints one job's state, columns and failure history.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -22,12 +23,12 @@ struct ShowCommand {
 
 // Indents every line of `text`, so that stored text cannot pass for a field of its own.
 void show_field(const std::string& label, std::size_t width, std::string_view text) {
-    auto lines = fmt::format("  {:<{}}  ", detail::on_one_line(label), width);
+    auto lines = fmt::format("  {:<{}}  ", on_one_line(label), width);
     for (const char c : text) {
         lines += c;
         if (c == '\n') lines.append(width + 4, ' ');
     }
-    print_line(detail::printable(lines));
+    print_line(printable(lines));
 }
 
 void show_as_text(const JobDetails& job, const detail::TableSpec& table, Timestamp now) {

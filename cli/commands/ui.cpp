@@ -1,11 +1,11 @@
 // rowq ui: serves the dashboard and its JSON API.
 #include "base/event_fd.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/dashboard.hpp"
 #include "listen_option.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -66,7 +66,7 @@ void open_if_reachable(dashboard::LazyAdmin& admin) try {
     const bool is_outage =
         error.code() == ErrorCode::connect || error.connection_lost() || error.retryable();
     if (!is_outage || error.cause() == ErrorCause::file_not_found) throw;
-    print_error(fmt::format("rowq: {}; starting anyway\n", detail::on_one_line(error.what())));
+    print_error(fmt::format("rowq: {}; starting anyway\n", on_one_line(error.what())));
 }
 
 // Returns an event that SIGINT and SIGTERM set.

@@ -1,10 +1,10 @@
 // rowq workers: lists the live processes that consume a table, from their heartbeats.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -70,8 +70,7 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
          "RUNNING"},
         std::move(cells));
     if (!failures.empty()) print_line("");
-    for (const auto& failure : failures)
-        print_line(detail::printable(detail::on_one_line(failure)));
+    for (const auto& failure : failures) print_line(printable(on_one_line(failure)));
 }
 
 // Falls back on the latest heartbeat, because info() fails while a migration locks the job table.
@@ -90,7 +89,7 @@ void run_workers(const GlobalOptions& globals) {
         print_line(fmt::format(
             "No process has sent a heartbeat for table {} in the last 15 s.\n"
             "Start one with \"rowq work --exec CMD\".",
-            detail::printable(globals.table)));
+            printable(globals.table)));
     } else {
         print_workers(workers, time_for_ages(session.admin, workers));
     }

@@ -1,12 +1,12 @@
 #include "dashboard/dashboard.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "dashboard/api_error.hpp"
 #include "dashboard/assets.hpp"
 #include "dashboard/operations.hpp"
 #include "output.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -134,7 +134,7 @@ std::string Dashboard::change(const OpenApi::Call& call) {
     const auto finish = [&](const std::string& outcome) {
         cache_.clear();
         if (!options_.logs_changes) return;
-        const auto arguments = detail::shortened(json_text(call.arguments, true), 1000);
+        const auto arguments = shortened(json_text(call.arguments, true), 1000);
         print_error(fmt::format("rowq: {} {}: {}\n", call.operation, arguments, outcome));
     };
     try {
@@ -142,7 +142,7 @@ std::string Dashboard::change(const OpenApi::Call& call) {
         finish(result);
         return result;
     } catch (const std::exception& error) { // a bulk action may have changed some jobs
-        finish(detail::printable(detail::on_one_line(error.what())));
+        finish(printable(on_one_line(error.what())));
         throw;
     }
 }

@@ -89,7 +89,7 @@ void OpenApi::validate(const json& value, const json& schema, const std::string&
                 fmt::format("{} must be from {} to {}", name, min.dump(), max.dump()));
     } else if (value.is_string()) {
         const auto& text = value.get_ref<const std::string&>();
-        if (!detail::is_utf8(text) || text.find('\0') != std::string::npos)
+        if (!is_utf8(text) || text.find('\0') != std::string::npos)
             throw invalid_request(fmt::format("{} must be UTF-8 without zero bytes", name));
         if (text.empty() && rules.contains("minLength"))
             throw invalid_request(fmt::format("{} must not be empty", name));

@@ -1,11 +1,12 @@
 #include "dashboard/operations.hpp"
 
 #include "admin_json.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "dashboard/api_error.hpp"
 #include "global_options.hpp"
 #include "limit_text.hpp"
+
+#include <rowq/text.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -56,14 +57,13 @@ BulkOptions bulk_options_of(const json& arguments) {
 }
 
 void shorten_errors(JobInfo& job, std::size_t max_bytes) {
-    if (job.last_error) job.last_error = detail::shortened(*job.last_error, max_bytes);
-    for (auto& failure : job.errors)
-        failure.message = detail::shortened(failure.message, max_bytes);
+    if (job.last_error) job.last_error = shortened(*job.last_error, max_bytes);
+    for (auto& failure : job.errors) failure.message = shortened(failure.message, max_bytes);
 }
 
 // Like value_text(), but cuts a long value before converting it.
 std::string bounded_text(std::string_view bytes) {
-    return value_text(detail::shortened(bytes, max_value_bytes));
+    return value_text(shortened(bytes, max_value_bytes));
 }
 
 json get_info(const Admin& admin, const json&) { return to_api(admin.info()); }
@@ -131,7 +131,7 @@ json list_workers(const Admin& admin, const json&) {
 json list_schedules(const Admin& admin, const json& arguments) {
     auto page = admin.schedules(text_of(arguments, "after").value_or(""), 100);
     for (auto& info : page.schedules)
-        info.schedule.payload = detail::shortened(info.schedule.payload, max_preview_bytes);
+        info.schedule.payload = shortened(info.schedule.payload, max_preview_bytes);
     return {
         {"now", time_text(page.now)},
         {"schedules", to_api_array(page.schedules)},

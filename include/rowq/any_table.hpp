@@ -1,8 +1,11 @@
 // Holds any table description, for programs that choose a table at run time.
 #pragma once
 
+#include <rowq/claim_strategy.hpp>
 #include <rowq/detail/access.hpp>
+#include <rowq/detail/api.hpp>
 #include <rowq/detail/columns.hpp>
+#include <rowq/role.hpp>
 #include <rowq/table.hpp>
 
 #include <any>
@@ -31,7 +34,7 @@ struct RowMapper {
 ///
 /// @par Thread safety
 /// Safe to read from any thread.
-class AnyTable {
+class ROWQ_API AnyTable {
 public:
     /// Copies a table description.
     template <class Row, class... Members>
@@ -52,6 +55,32 @@ public:
 
     /// True if handlers take a row struct, false if they take a decoded payload.
     [[nodiscard]] bool row_mode() const noexcept { return row_mapper_.has_value(); }
+
+    /// Returns the name of the first column with this role, or an empty view if there is none. The
+    /// view is valid as long as this object.
+    [[nodiscard]] std::string_view column(Role role) const noexcept;
+
+    /// True if a column has this role.
+    [[nodiscard]] bool has(Role role) const noexcept { return !column(role).empty(); }
+
+    /// True if the column is declared with Table::header_column().
+    [[nodiscard]] bool is_header_column(std::string_view column_name) const;
+
+    /// Returns the claim strategy that the columns and the lock key select.
+    [[nodiscard]] ClaimStrategy claim() const;
+
+    /// Returns the value of Table::order().
+    [[nodiscard]] Ordering order() const noexcept { return description_.order; }
+
+    /// True if a job can be marked as dead in place, by `failed_at` or a dead status.
+    [[nodiscard]] bool has_dead_state() const;
+
+    /// True if an ack marks the row instead of deleting it.
+    [[nodiscard]] bool keeps_done_jobs() const;
+
+    /// Returns a Table, from which a variant can be built: `any.to_table().row_json()`.
+    /// @throws Error `invalid_config` in row mode.
+    [[nodiscard]] Table<void> to_table() const;
 
 private:
     friend struct detail::Access;

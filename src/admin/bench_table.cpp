@@ -141,7 +141,7 @@ void BenchTable::State::create(const detail::sql::InitOptions& layout) {
             fmt::format(
                 "the publication {} includes new tables, so the jobs could stop its subscribers: "
                 "measure another database on this server",
-                detail::as_text(publications.front()).value_or("")));
+                as_text(publications.front()).value_or("")));
 }
 
 void BenchTable::State::remove() const {
@@ -223,7 +223,7 @@ std::vector<FoundBenchTable> find_bench_tables(std::string_view url, const Broke
     } else {
         for (const auto& name : connection.run(
                  detail::sql::select_tables_with_prefix(kind, detail::admin::bench_prefix)))
-            names.push_back(detail::as_text(name).value_or(""));
+            names.push_back(as_text(name).value_or(""));
     }
     std::ranges::sort(names);
     std::vector<FoundBenchTable> found;

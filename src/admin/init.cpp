@@ -1,7 +1,6 @@
 #include "admin/init.hpp"
 
 #include "admin/source.hpp"
-#include "base/sanitize_text.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
@@ -11,6 +10,7 @@
 #include <rowq/broker.hpp>
 #include <rowq/error.hpp>
 #include <rowq/standard_table.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,10 +1,11 @@
 #include "admission/admission.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/custom_statements.hpp"
 #include "claim/schema_tracker.hpp"
 #include "claim/topology_guard.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 // Formats rowq::Error as one line: the message, its context and the server's error text.
-#include "base/sanitize_text.hpp"
-
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <array>
 #include <utility>
@@ -23,16 +22,16 @@ std::string full_text(std::string_view text, const Error::Details& details) {
     if (!details.table.empty()) add("table ", in_quotes(details.table));
     if (!details.subscription.empty() && details.subscription != details.table)
         add("subscription ", in_quotes(details.subscription));
-    if (details.job_id) add("job ", detail::shortened(to_string(*details.job_id), max_server_text));
+    if (details.job_id) add("job ", shortened(to_string(*details.job_id), max_server_text));
     if (!details.server_text.empty() || !details.sqlstate.empty()) {
         context.append(context.empty() ? "" : "; ").append("the server says:");
         if (!details.server_text.empty())
-            context.append(" ").append(detail::shortened(details.server_text, max_server_text));
+            context.append(" ").append(shortened(details.server_text, max_server_text));
         if (!details.sqlstate.empty()) context.append(" [").append(details.sqlstate).append("]");
     }
     std::string line(text);
     if (!context.empty()) line.append(" (").append(context).append(")");
-    return detail::on_one_line(std::move(line));
+    return on_one_line(std::move(line));
 }
 
 } // namespace

@@ -185,22 +185,6 @@ TimestampText timestamp_text(Timestamp instant) {
     return text;
 }
 
-std::string format_timestamp(Timestamp instant) {
-    const auto text = timestamp_text(instant);
-    return {text.data(), text.size()};
-}
-
-std::optional<Timestamp> parse_timestamp(std::string_view text) {
-    Reader reader{text};
-    sys_days date;
-    microseconds time{};
-    minutes offset{};
-    if (!read_date(reader, date)) return std::nullopt;
-    if (!reader.take(' ') && !reader.take('T')) return std::nullopt;
-    if (!read_time(reader, time) || !read_offset(reader, offset)) return std::nullopt;
-    return Timestamp{date} + time - offset;
-}
-
 std::size_t size_of(const Value& value) noexcept {
     std::size_t size = sizeof value;
     if (const auto* text = std::get_if<std::string>(&value)) size += text->size();
@@ -240,17 +224,6 @@ std::optional<double> as_double(const Value& value) {
     return nearest;
 }
 
-std::optional<std::string> as_text(const Value& value) {
-    if (const auto* text = std::get_if<std::string>(&value)) return *text;
-    if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
-    if (const auto* number = std::get_if<double>(&value)) return shortest(*number);
-    if (const auto* flag = std::get_if<bool>(&value)) return *flag ? "true" : "false";
-    if (const auto* instant = std::get_if<Timestamp>(&value)) return format_timestamp(*instant);
-    const auto* bytes = std::get_if<Bytes>(&value);
-    if (bytes == nullptr) return std::nullopt;
-    return std::string(as_chars(*bytes));
-}
-
 std::optional<Id> as_id(const Value& value) {
     if (const auto* number = std::get_if<std::int64_t>(&value)) return *number;
     const auto* text = std::get_if<std::string>(&value);
@@ -259,6 +232,38 @@ std::optional<Id> as_id(const Value& value) {
 
 bool is_text_id(std::string_view text) {
     return text.find('\0') == std::string_view::npos && is_utf8(text);
+}
+
+} // namespace rowq::detail
+
+namespace rowq {
+
+std::string format_timestamp(Timestamp instant) {
+    const auto text = detail::timestamp_text(instant);
+    return {text.data(), text.size()};
+}
+
+std::optional<Timestamp> parse_timestamp(std::string_view text) {
+    detail::Reader reader{text};
+    std::chrono::sys_days date;
+    std::chrono::microseconds time{};
+    std::chrono::minutes offset{};
+    if (!detail::read_date(reader, date)) return std::nullopt;
+    if (!reader.take(' ') && !reader.take('T')) return std::nullopt;
+    if (!detail::read_time(reader, time) || !detail::read_offset(reader, offset))
+        return std::nullopt;
+    return Timestamp{date} + time - offset;
+}
+
+std::optional<std::string> as_text(const Value& value) {
+    if (const auto* text = std::get_if<std::string>(&value)) return *text;
+    if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
+    if (const auto* number = std::get_if<double>(&value)) return detail::shortest(*number);
+    if (const auto* flag = std::get_if<bool>(&value)) return *flag ? "true" : "false";
+    if (const auto* instant = std::get_if<Timestamp>(&value)) return format_timestamp(*instant);
+    const auto* bytes = std::get_if<Bytes>(&value);
+    if (bytes == nullptr) return std::nullopt;
+    return std::string(detail::as_chars(*bytes));
 }
 
 bool is_utf8(std::string_view text) {
@@ -285,4 +290,4 @@ bool is_utf8(std::string_view text) {
     return true;
 }
 
-} // namespace rowq::detail
+} // namespace rowq

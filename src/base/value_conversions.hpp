@@ -1,6 +1,7 @@
 // Driver-independent conversions of column values.
 #pragma once
 
+#include <rowq/text.hpp>
 #include <rowq/value.hpp>
 
 #include <algorithm>
@@ -18,11 +19,6 @@ namespace rowq::detail {
 // order.
 using TimestampText = std::array<char, 26>;
 [[nodiscard]] TimestampText timestamp_text(Timestamp instant);
-[[nodiscard]] std::string format_timestamp(Timestamp instant);
-
-// Parses the TimestampText format. The only variations accepted are 'T' for the space, fewer or no
-// fractional digits, and a trailing Z or offset (+00, +02:00).
-[[nodiscard]] std::optional<Timestamp> parse_timestamp(std::string_view text);
 
 // Returns empty unless the whole text is a number that the type can hold.
 template <class Number>
@@ -50,8 +46,6 @@ template <class Number>
 [[nodiscard]] std::optional<std::int64_t> as_integer(const Value& value);
 [[nodiscard]] std::optional<bool> as_bool(const Value& value); // booleans, and the integers 0 and 1
 [[nodiscard]] std::optional<double> as_double(const Value& value);
-// Returns text and bytes unchanged, and numbers in decimal.
-[[nodiscard]] std::optional<std::string> as_text(const Value& value);
 
 // The end of the year 9999. No calculation with times or durations up to this overflows.
 inline constexpr std::int64_t max_stored_milliseconds = 253'402'300'799'000;
@@ -68,8 +62,5 @@ template <class Unit>
 // parsers would truncate an id at a NUL.
 [[nodiscard]] std::optional<Id> as_id(const Value& value);
 [[nodiscard]] bool is_text_id(std::string_view text);
-
-// Validates per RFC 3629: no overlong encodings, surrogates or code points above U+10FFFF.
-[[nodiscard]] bool is_utf8(std::string_view text);
 
 } // namespace rowq::detail

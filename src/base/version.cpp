@@ -1,7 +1,7 @@
-#include "base/version.hpp"
+#include <rowq/version.hpp>
 
-namespace rowq::detail {
+namespace rowq {
 
 std::string_view version() noexcept { return ROWQ_VERSION; }
 
-} // namespace rowq::detail
+} // namespace rowq

@@ -1,9 +1,9 @@
 #include "broker/log_line.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 
 #include <rowq/clock.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -2,7 +2,6 @@
 
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
-#include "base/version.hpp"
 #include "base/worker_name.hpp"
 #include "control/heartbeat.hpp"
 #include "control/job_canceller.hpp"
@@ -12,6 +11,7 @@
 #include "sql/text.hpp"
 
 #include <rowq/broker.hpp>
+#include <rowq/version.hpp>
 
 #include <fmt/format.h>
 

@@ -1,9 +1,10 @@
 #include "consume/outcome_policy.hpp"
 
 #include "base/backoff.hpp"
-#include "base/sanitize_text.hpp"
 #include "consume/job_policy.hpp"
 #include "query/bind.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

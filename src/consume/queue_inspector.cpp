@@ -1,8 +1,9 @@
 #include "consume/queue_inspector.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/schema_tracker.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

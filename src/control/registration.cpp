@@ -1,6 +1,6 @@
 #include "control/registration.hpp"
 
-#include "base/sanitize_text.hpp"
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

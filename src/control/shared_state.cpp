@@ -1,11 +1,12 @@
 #include "control/shared_state.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "control/heartbeat.hpp"
 #include "control/limit_store.hpp"
 #include "db/conflict_retry.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

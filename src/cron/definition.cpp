@@ -1,11 +1,11 @@
 #include "cron/definition.hpp"
 
 #include "base/json_object.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "cron/timing.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -66,7 +66,7 @@ std::optional<ScheduledRun> ScheduledRun::from_headers(std::string_view headers)
 }
 
 std::string ScheduledRun::time_text() const {
-    auto text = detail::format_timestamp(time);
+    auto text = format_timestamp(time);
     text[text.find(' ')] = 'T';
     return text.substr(0, text.size() - 3) + "Z"; // milliseconds
 }

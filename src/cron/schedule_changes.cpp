@@ -1,8 +1,9 @@
 #include "cron/schedule_changes.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "cron/definition.hpp"
 #include "cron/due_runs.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

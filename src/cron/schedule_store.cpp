@@ -1,11 +1,12 @@
 #include "cron/schedule_store.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "cron/definition.hpp"
 #include "cron/timing.hpp"
 #include "db/conflict_retry.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
 #include "cron/timing.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "sql/text.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <cctz/civil_time.h>
 #include <cctz/time_zone.h>

@@ -1,8 +1,7 @@
 #include "db/connect_hooks.hpp"
 
-#include "base/sanitize_text.hpp"
-
 #include <rowq/new_connection.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

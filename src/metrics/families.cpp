@@ -1,6 +1,6 @@
 #include "metrics/families.hpp"
 
-#include "base/sanitize_text.hpp"
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 // Binds statement parameters and decodes claimed rows.
 #include "query/bind.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "base/worker_name.hpp"
@@ -9,6 +8,7 @@
 #include "sql/buckets.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <nlohmann/json.hpp>
 #include <unistd.h>

@@ -3,6 +3,7 @@
 
 #include "base/value_conversions.hpp"
 
+#include <rowq/any_table.hpp>
 #include <rowq/error.hpp>
 
 #include <algorithm>
@@ -46,15 +47,6 @@ std::string TimeEncoding::encode_as_text(Timestamp time) const {
     const Value value = encode(time);
     return is_epoch ? std::to_string(std::get<std::int64_t>(value))
                     : format_timestamp(std::get<Timestamp>(value));
-}
-
-std::string_view to_string(Role role) noexcept {
-    static constexpr std::array names{
-        "id",           "queue",         "priority", "due_at",        "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",  "payload",       "status",  "locked_by",
-        "failed_at",    "last_error",    "errors",   "created_at",    "bucket",  "unique_key",
-        "unique_slot",  "kind",          "order_by", "header_column", "data"};
-    return names.at(static_cast<std::size_t>(role));
 }
 
 std::string_view to_string(Status status) noexcept {
@@ -260,3 +252,41 @@ std::vector<std::string> TableSpec::indexed_queue_columns() const {
 }
 
 } // namespace rowq::detail
+
+namespace rowq {
+
+std::string_view to_string(Role role) noexcept {
+    static constexpr std::array names{
+        "id",           "queue",         "priority", "due_at",        "attempt", "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",       "status",  "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",    "bucket",  "unique_key",
+        "unique_slot",  "kind",          "order_by", "header_column", "data"};
+    return names.at(static_cast<std::size_t>(role));
+}
+
+std::string_view AnyTable::column(Role role) const noexcept {
+    if (role == Role::order_by) return description_.order_by.view();
+    for (std::size_t i = 0; i < description_.count; ++i) {
+        if (description_.columns[i].role == role) return description_.columns[i].name.view();
+    }
+    return {};
+}
+
+bool AnyTable::is_header_column(std::string_view column_name) const {
+    return detail::TableSpec(description_).is_header_column(column_name);
+}
+
+ClaimStrategy AnyTable::claim() const { return detail::TableSpec(description_).strategy(); }
+
+bool AnyTable::has_dead_state() const { return detail::TableSpec(description_).has_dead_state(); }
+
+bool AnyTable::keeps_done_jobs() const { return detail::TableSpec(description_).keeps_done_jobs(); }
+
+Table<void> AnyTable::to_table() const {
+    if (row_mode())
+        throw Error(ErrorCode::invalid_config, "to_table() needs a table in payload mode")
+            .at(name(), "");
+    return detail::Access::make<Table<void>>(description_);
+}
+
+} // namespace rowq

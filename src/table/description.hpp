@@ -66,8 +66,6 @@ struct JsonColumns {
     std::vector<JsonColumn> row; // empty without row_json
 };
 
-[[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "due_at"
-
 // True if, in row mode, a column with this role is bound to a member of the user's struct.
 [[nodiscard]] constexpr bool in_row(Role role) noexcept {
     return role == Role::id || role == Role::partition_key || role == Role::data;

@@ -47,7 +47,7 @@ protected:
         auto result = std::move(database->read(calls).front());
         std::vector<std::string> row;
         for (std::size_t i = 0; i < result.columns; ++i)
-            row.push_back(detail::as_text(result.at(0, i)).value_or("NULL"));
+            row.push_back(as_text(result.at(0, i)).value_or("NULL"));
         return row;
     }
     [[nodiscard]] static std::string cipher(const std::string& url) {

@@ -13,7 +13,7 @@ protected:
         const auto text = session().one(
             of("SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US')",
                "", "SELECT UTC_TIMESTAMP(6)"));
-        return detail::parse_timestamp(text).value();
+        return parse_timestamp(text).value();
     }
     std::shared_ptr<detail::db::Database> opened() {
         return detail::db::open_database(database().url(), {});

@@ -273,8 +273,8 @@ TEST_P(StatementResults, renew_extends_only_leases_still_held) {
     const std::vector<Id> names{
         std::string("gone"), std::string("c"), std::string("b\"\\,{}"), std::string("a")};
     const std::string ids = dialect().list_of(names);
-    const std::string tokens = dialect().list_of(
-        names, std::vector<Timestamp>(4, detail::parse_timestamp(token).value()), {});
+    const std::string tokens =
+        dialect().list_of(names, std::vector<Timestamp>(4, parse_timestamp(token).value()), {});
     const std::string expiry = "2026-01-01 12:02:00.000000";
     auto renewed = run(
         std::get<sql::LeasePlan::RenewReturning>(std::get<sql::LeasePlan>(s.claim).renewal).update,

@@ -59,7 +59,7 @@ TEST_P(Times, timestamps_keep_microsecond_precision) {
         .poll_interval(often);
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push("x", {.delay = 1h}));
-    EXPECT_EQ(retry_after(), detail::format_timestamp(begun + 1h));
+    EXPECT_EQ(retry_after(), format_timestamp(begun + 1h));
     broker.start();
     clock->set(begun + 1h - 1us);
     const auto looks = recorder->count(Event::Kind::idle);
@@ -67,7 +67,7 @@ TEST_P(Times, timestamps_keep_microsecond_precision) {
     EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
     clock->set(begun + 1h);
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
-    EXPECT_EQ(retry_after(), detail::format_timestamp(begun + 3h));
+    EXPECT_EQ(retry_after(), format_timestamp(begun + 3h));
 }
 
 }} // namespace rowq::test

@@ -2,7 +2,6 @@
 // use, or is rejected. The input is a JSON or text column, and its lines are the columns of a row.
 #include "admission/limit_usage.hpp"
 #include "base/json_object.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "control/heartbeat.hpp"
 #include "control/limit_store.hpp"
@@ -10,6 +9,7 @@
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <nlohmann/json.hpp>
 

@@ -1,9 +1,9 @@
 // Cron expressions: each is rejected with a printable error, or has a next time that matches it.
-#include "base/sanitize_text.hpp"
 #include "cron/timing.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <functional>
 #include <optional>
@@ -43,7 +43,7 @@ void fuzz(std::string_view input) {
         expression.emplace(input);
     } catch (const Error& error) {
         require(error.code() == ErrorCode::invalid_config, "a mistake is invalid_config");
-        require(detail::printable(error.what()) == error.what(), "the error is printable");
+        require(printable(error.what()) == error.what(), "the error is printable");
         return;
     }
     const minutes start(std::hash<std::string_view>()(input) % (100 * 525'600));

@@ -101,9 +101,7 @@ void fuzz(std::string_view input) {
     check_postgres_round_trip(Timestamp(std::chrono::microseconds(integer / 2)), pg::timestamptz);
     if (std::isfinite(real)) {
         require(std::atof(mysql_literal(real).c_str()) == real, "a MySQL double round-trips");
-        require(
-            detail::as_double(detail::as_text(real).value()) == real,
-            "a double round-trips as text");
+        require(detail::as_double(as_text(real).value()) == real, "a double round-trips as text");
         check_postgres_round_trip(real, pg::float8);
     }
     if (const auto number = detail::as_double(text); number && std::isfinite(*number))

@@ -25,15 +25,13 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 namespace cron = detail::cron;
 
-Timestamp utc_minute(const std::string& text) {
-    return detail::parse_timestamp(text + ":00").value();
-}
+Timestamp utc_minute(const std::string& text) { return parse_timestamp(text + ":00").value(); }
 
 // The next runs in UTC, as "MM-DD HH:MM" and separated by commas.
 std::string runs_after(const Schedule& schedule, const std::string& start, std::size_t count) {
     std::string text;
     for (const auto& run : next_runs(schedule, utc_minute(start), count))
-        text += (text.empty() ? "" : ", ") + detail::format_timestamp(run.time).substr(5, 11);
+        text += (text.empty() ? "" : ", ") + format_timestamp(run.time).substr(5, 11);
     return text;
 }
 

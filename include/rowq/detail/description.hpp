@@ -5,6 +5,7 @@
 #include <rowq/id_format.hpp>
 #include <rowq/isolation.hpp>
 #include <rowq/ordering.hpp>
+#include <rowq/role.hpp>
 #include <rowq/time_format.hpp>
 
 #include <array>
@@ -16,32 +17,7 @@
 
 namespace rowq::detail {
 
-/// The behaviour a column switches on. `data` is a row-mode column without a behaviour.
-enum class Role : std::uint8_t {
-    id,
-    queue,
-    priority,
-    due_at,
-    attempt,
-    locked_until, // the lease column, even if it is declared as locked_at
-    processed_at,
-    partition_key,
-    headers,
-    payload,
-    status,
-    locked_by,
-    failed_at,
-    last_error,
-    errors,
-    created_at,
-    bucket,
-    unique_key,
-    unique_slot,
-    kind,
-    order_by,      // may be a column that has another role too
-    header_column, // likewise; any number of columns may have this role
-    data,
-};
+using rowq::Role;
 
 /// A fixed-capacity string with inline storage.
 template <std::size_t Capacity>

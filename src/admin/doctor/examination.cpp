@@ -1,13 +1,13 @@
 #include "admin/doctor/examination.hpp"
 
 #include "admin/queue_stats.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "db/sqlite/lock_holder.hpp"
 #include "query/bind.hpp"
 #include "sql/column_types.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

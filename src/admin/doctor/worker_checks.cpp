@@ -1,12 +1,13 @@
 // Checks the control tables, and what they say about queues and workers.
 #include "admin/doctor/examination.hpp"
-#include "base/sanitize_text.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
 #include "cron/schedule_store.hpp"
 #include "query/bind.hpp"
 #include "sql/fifo.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -3,7 +3,6 @@
 #include "admin/explain/facts.hpp"
 #include "admin/explain/reasons.hpp"
 #include "admin/job_list.hpp"
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "db/ofd_file_locks.hpp"
@@ -14,6 +13,7 @@
 #include "sql/unique_keys.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <algorithm>
 #include <array>

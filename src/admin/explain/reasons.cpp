@@ -1,7 +1,8 @@
 #include "admin/explain/reasons.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

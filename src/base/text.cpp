@@ -1,13 +1,11 @@
-#include "base/sanitize_text.hpp"
-
-#include "base/value_conversions.hpp"
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <bit>
 
-namespace rowq::detail {
+namespace rowq {
 
 std::string on_one_line(std::string text) {
     for (char& c : text) {
@@ -70,4 +68,4 @@ std::string shell_operand(std::string_view text) {
     return (text.starts_with('-') || text.starts_with('+') ? "-- " : "") + shell_word(text);
 }
 
-} // namespace rowq::detail
+} // namespace rowq

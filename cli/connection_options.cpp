@@ -1,40 +1,44 @@
 #include "connection_options.hpp"
 
-#include "config.hpp"
 #include "exec/password_command.hpp"
 #include "table_lookup.hpp"
 
-#include <rowq/broker.hpp>
+#include <algorithm>
 
 namespace rowq::cli {
 
+void complete_from_config(GlobalOptions& globals) {
+    if (globals.config.empty()) return;
+    const auto& config = load_config(globals);
+    if (!globals.db_given) globals.db = config.url();
+}
+
 std::vector<std::string> secret_variables(const GlobalOptions& globals) {
     std::vector<std::string> names{"ROWQ_UI_TOKEN"};
-    if (globals.secret_env) names.push_back(*globals.secret_env);
     if (globals.config.empty()) return names;
+    const auto add = [&](const Config::JobOptions& options) {
+        if (const auto& name = options.handler.secret_env) names.push_back(*name);
+    };
     for (const auto& subscription : load_config(globals).subscriptions) {
-        if (const auto& name = subscription.options.post.secret_env) names.push_back(*name);
+        add(subscription);
+        std::ranges::for_each(subscription.kinds, add);
     }
     return names;
 }
 
-detail::db::Options database_options(const GlobalOptions& globals) {
-    detail::db::Options options;
-    if (!globals.on_connect.empty())
-        options.hooks.on_connect = [statements = globals.on_connect](NewConnection& connection) {
-            for (const auto& statement : statements) connection.run(statement);
-        };
-    if (globals.password_command)
-        options.hooks.password = [command = *globals.password_command,
-                                  hidden = secret_variables(globals)] {
-            return run_password_command(command, hidden);
-        };
-    return options;
-}
-
 BrokerOptions broker_options(const GlobalOptions& globals) {
-    const auto hooks = database_options(globals).hooks;
-    return BrokerOptions().on_connect(hooks.on_connect).password(hooks.password);
+    Config config = globals.config.empty() ? Config() : load_config(globals);
+    config.log_format = globals.log_format;
+    if (!globals.on_connect.empty()) config.on_connect = globals.on_connect;
+    if (globals.password_command) {
+        config.password_command = globals.password_command;
+        config.folder.clear();
+    }
+    auto options = config.broker_options();
+    if (!config.password_command) return options;
+    const PasswordCommand command{
+        *config.password_command, config.folder, secret_variables(globals), globals.log_format};
+    return options.password([command] { return run_password_command(command); });
 }
 
 } // namespace rowq::cli

@@ -1,20 +1,20 @@
-// Applies --on-connect and --password-command. Every command connects with these options.
+// Combines the connection settings of the command line and of the configuration file. Every command
+// connects with them.
 #pragma once
 
-#include "db/database.hpp"
 #include "global_options.hpp"
 
-namespace rowq {
-class BrokerOptions;
-}
+#include <rowq/broker.hpp>
 
 namespace rowq::cli {
 
+// Takes the settings that the command line leaves open from the configuration file, if there is one.
+void complete_from_config(GlobalOptions& globals);
+
 // The environment variables that no child process may inherit: the dashboard's token, and the signing
-// secrets that the command line or the configuration file names.
+// secrets that the configuration file names.
 [[nodiscard]] std::vector<std::string> secret_variables(const GlobalOptions& globals);
 
-[[nodiscard]] detail::db::Options database_options(const GlobalOptions& globals);
 [[nodiscard]] BrokerOptions broker_options(const GlobalOptions& globals);
 
 } // namespace rowq::cli

@@ -3,35 +3,16 @@
 
 #include "global_options.hpp"
 
-#include <fmt/format.h>
+#include <rowq/config.hpp>
 
-#include <cmath>
-#include <cstdlib>
+#include <fmt/format.h>
 
 namespace rowq::cli {
 
 using namespace std::chrono_literals;
 
 std::chrono::milliseconds parse_duration(std::string_view option, const std::string& text) {
-    char* end = nullptr;
-    const double count = std::strtod(text.c_str(), &end);
-    const bool hexadecimal = text.find_first_of("xX") != std::string::npos;
-    const std::string_view unit(end);
-    const double factor = unit == "ms"  ? 1
-                          : unit == "s" ? 1e3
-                          : unit == "m" ? 60e3
-                          : unit == "h" ? 3'600e3
-                          : unit == "d" ? 86'400e3
-                                        : 0;
-    const bool starts_as_number =
-        !text.empty() && (text[0] == '.' || (text[0] >= '0' && text[0] <= '9'));
-    if (!starts_as_number || hexadecimal || factor == 0 || !std::isfinite(count))
-        throw UsageError(fmt::format(
-            "{}: \"{}\" is not a duration; write 500ms, 30s, 5m, 2h or 7d", option, text));
-    if (count * factor > 3.2e12)
-        throw UsageError(
-            fmt::format("{}: \"{}\" exceeds the limit of about 100 years", option, text));
-    return std::chrono::milliseconds(std::llround(count * factor));
+    return parse_option(option, rowq::parse_duration, text);
 }
 
 std::string format_relative_time(std::chrono::microseconds from_now) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/any_table.hpp>
+#include <rowq/config.hpp>
 
 #include <map>
 #include <memory>
@@ -12,16 +13,15 @@
 
 namespace rowq::cli {
 
-struct Config;
-
 struct GlobalOptions {
     std::string db = "sqlite:rowq.db";
     std::string table = "rowq_jobs";
+    bool db_given = false; // by --db or ROWQ_DB
     bool table_given = false;
     std::string config;
     std::vector<std::string> on_connect;
     std::optional<std::string> password_command;
-    std::optional<std::string> secret_env; // of `rowq work`; see secret_variables()
+    LogFormat log_format = LogFormat::text; // of `rowq work`
     bool json = false;
     bool quiet = false;
     bool verbose = false;
@@ -36,5 +36,14 @@ class UsageError : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
+
+// Calls one of the library's parsers, and turns its error into a UsageError that names the option.
+template <class T>
+[[nodiscard]] T parse_option(
+    std::string_view option, T (*parse)(std::string_view), std::string_view text) try {
+    return parse(text);
+} catch (const Error& error) {
+    throw UsageError(std::string(option) + ": " + error.what());
+}
 
 } // namespace rowq::cli

@@ -1,28 +1,15 @@
 #include "limit_text.hpp"
 
-#include "base/value_conversions.hpp"
-#include "duration.hpp"
 #include "global_options.hpp"
 
-#include <fmt/format.h>
+#include <rowq/config.hpp>
+
 #include <nlohmann/json.hpp>
 
 namespace rowq::cli {
 
 Rate parse_rate(std::string_view option, const std::string& text) {
-    const auto slash = text.find('/');
-    const auto jobs = detail::parse_number<std::int64_t>(std::string_view(text).substr(0, slash));
-    if (!jobs || slash == std::string::npos || slash + 1 == text.size())
-        throw UsageError(
-            fmt::format("{}: \"{}\" is not a rate; write 100/s, 600/m or 5/10s", option, text));
-    auto period = text.substr(slash + 1);
-    if (period == "ms" || period == "s" || period == "m" || period == "h") period.insert(0, 1, '1');
-    const Rate rate{*jobs, parse_duration(option, period)};
-    if (rate.jobs < 1 || rate.jobs > max_limit || rate.period.count() < 1 ||
-        rate.period > max_rate_period)
-        throw UsageError(fmt::format(
-            "{}: a rate needs 1 to {} jobs, and a period of 1ms to 744h", option, max_limit));
-    return rate;
+    return parse_option(option, rowq::parse_rate, text);
 }
 
 nlohmann::json limit_json(const Limit& limit) {

@@ -1,9 +1,9 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
-#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 #include "pid1.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/text.hpp>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ constexpr const char* about =
     "For another database, pass --db postgresql://user@host/db or set ROWQ_DB.";
 
 int failed(int code, const std::string& text) {
-    rowq::cli::print_error(fmt::format("rowq: {}\n", rowq::detail::on_one_line(text)));
+    rowq::cli::print_error(fmt::format("rowq: {}\n", rowq::on_one_line(text)));
     return code;
 }
 
@@ -89,6 +89,24 @@ bool is_repeatable(const CLI::App& app) {
         [&](const char* name) { return app.got_subcommand(name); });
 }
 
+// The help lists the commands in this order.
+void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
+    using namespace rowq::cli;
+    const auto add_group = [&](const char* title,
+                               std::initializer_list<decltype(&add_init)> commands) {
+        for (const auto add : commands) {
+            add(app, globals);
+            app.get_subcommands({}).back()->group(title);
+        }
+    };
+    add_group("Run jobs", {add_init, add_push, add_work, add_schedule});
+    add_group(
+        "Inspect", {add_stats, add_ls, add_show, add_explain, add_workers, add_doctor, add_ui});
+    add_group("Change jobs", {add_retry, add_redrive, add_cancel, add_delete, add_purge});
+    add_group("Control queues", {add_pause, add_resume, add_limit});
+    add_group("Prepare a database", {add_adopt, add_migrate, add_register, add_bench});
+}
+
 int run(int argc, char** argv) {
     reject_empty_values({argv + 1, argv + argc});
     static_cast<void>(std::signal(SIGCHLD, SIG_DFL)); // if ignored, exit statuses would be lost
@@ -104,40 +122,26 @@ int run(int argc, char** argv) {
     app.add_option("--table", globals.table, "Job table. Default: rowq_jobs")
         ->each([&](const std::string&) { globals.table_given = true; });
     app.add_option(
-        "--config", globals.config, "A TOML file that defines tables, routes and subscriptions");
-    app.add_option(
-           "--on-connect", globals.on_connect,
-           "One SQL statement to run on every new connection. Repeat the option for more")
-        ->allow_extra_args(false);
-    app.add_option(
-        "--password-command", globals.password_command,
-        "A shell command that prints the password. Runs for every new connection");
+           "--config", globals.config, "A TOML file with the database, tables and subscriptions")
+        ->envname("ROWQ_CONFIG");
     app.add_flag("--json", globals.json, "Print one JSON object per line on standard output");
     app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
-    rowq::cli::add_init(app, globals);
-    rowq::cli::add_adopt(app, globals);
-    rowq::cli::add_push(app, globals);
-    rowq::cli::add_schedule(app, globals);
-    rowq::cli::add_work(app, globals);
-    rowq::cli::add_workers(app, globals);
-    rowq::cli::add_explain(app, globals);
-    rowq::cli::add_pause(app, globals);
-    rowq::cli::add_resume(app, globals);
-    rowq::cli::add_limit(app, globals);
-    rowq::cli::add_ls(app, globals);
-    rowq::cli::add_show(app, globals);
-    rowq::cli::add_stats(app, globals);
-    rowq::cli::add_retry(app, globals);
-    rowq::cli::add_cancel(app, globals);
-    rowq::cli::add_delete(app, globals);
-    rowq::cli::add_redrive(app, globals);
-    rowq::cli::add_purge(app, globals);
-    rowq::cli::add_doctor(app, globals);
-    rowq::cli::add_bench(app, globals);
-    rowq::cli::add_ui(app, globals);
-    rowq::cli::add_migrate(app, globals);
-    rowq::cli::add_register(app, globals);
+    app.add_option(
+           "--on-connect", globals.on_connect,
+           "One SQL statement to run on every new connection. Repeat the option for more")
+        ->allow_extra_args(false)
+        ->group("Connections");
+    app.add_option(
+           "--password-command", globals.password_command,
+           "A shell command that prints the password. Runs for every new connection")
+        ->group("Connections");
+    add_commands(app, globals);
+    app.parse_complete_callback([&] {
+        globals.db_given = app.count("--db") > 0;
+        // `work` does this itself, so that it can log a mistake in the file as JSON.
+        if (!app.got_subcommand("work")) rowq::cli::complete_from_config(globals);
+    });
     try {
         parse_literally(app, {argv + 1, argv + argc});
         return 0;

@@ -6,7 +6,6 @@ if(NOT rowq_cli_sources)
 endif()
 
 rowq_need(CLI11 libcli11-dev)
-rowq_need(tomlplusplus libtomlplusplus-dev)
 if(NOT ROWQ_METRICS)
     message(FATAL_ERROR "The CLI needs ROWQ_METRICS and the Debian package prometheus-cpp-dev.")
 endif()
@@ -27,7 +26,7 @@ rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
-target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus rowq_metrics)
+target_link_libraries(rowq_cli_core PUBLIC rowq_internal rowq_metrics)
 target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto)
 
 # The dashboard's files are compiled into the program.

@@ -30,6 +30,7 @@ endmacro()
 
 rowq_need(nlohmann_json nlohmann-json3-dev)
 rowq_need(fmt libfmt-dev)
+rowq_need(tomlplusplus libtomlplusplus-dev)
 include(${CMAKE_CURRENT_LIST_DIR}/cctz.cmake)
 if(NOT TARGET rowq::cctz)
     message(FATAL_ERROR "cctz was not found. Install the Debian package libcctz-dev.")

@@ -29,7 +29,7 @@ target_include_directories(rowq
     PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq
     PUBLIC nlohmann_json::nlohmann_json   # header only: the opt-in codec header needs it
-    PRIVATE fmt::fmt rowq::cctz Threads::Threads)
+    PRIVATE fmt::fmt rowq::cctz tomlplusplus::tomlplusplus Threads::Threads)
 if(ROWQ_POSTGRES)
     target_link_libraries(rowq PRIVATE PkgConfig::libpq)
 endif()

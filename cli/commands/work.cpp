@@ -1,9 +1,12 @@
 // The options of `rowq work`, which runs a shell command or sends an HTTP request for each job.
 #include "commands/commands.hpp"
-#include "commands/fairness_options.hpp"
 #include "commands/work_command.hpp"
-#include "listen_option.hpp"
+#include "parsing.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,41 +15,204 @@ namespace rowq::cli {
 
 namespace {
 
-// Adds --post, and lets it satisfy the options that need --exec. CLI11 cannot express "needs one
-// of", so the caller has to check the returned options.
-std::vector<const CLI::Option*> add_post_options(CLI::App& work, post::Options& options) {
-    auto* exec = work.get_option("--exec");
-    std::vector<const CLI::Option*> need_handler;
-    for (auto* option : work.get_options()) {
-        if (option->remove_needs(exec)) need_handler.push_back(option);
+constexpr const char* work_footer =
+    "Without --exec or --post, rowq runs the subscriptions of the --config file. --table, --queue and\n"
+    "--kind then select some of them.\n"
+    "The command gets the payload on standard input, and ROWQ_ID, ROWQ_KIND, ROWQ_ATTEMPT, ROWQ_QUEUE\n"
+    "and ROWQ_HEADERS in its environment. Exit status 0 completes the job and 65 makes it dead. Any\n"
+    "other status retries it with backoff. For another outcome, write \"retry_after 5m\", \"snooze 5m\"\n"
+    "or \"drop\" to the file $ROWQ_OUTCOME.\n"
+    "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and network errors retry it; any\n"
+    "other status makes it dead.\n"
+    "With --id, rowq exits with 0 (done), 65 (dead), 75 (will be retried), 4 (no such unfinished job),\n"
+    "5 (cannot be claimed), 6 (interrupted), 7 (dropped) or 8 (snoozed).\n"
+    "Examples:\n"
+    "  rowq work --exec ./resize.sh --queue images --workers 4 --max-attempts 5 --backoff 10s..1h\n"
+    "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8\n"
+    "  rowq work --config rowq.toml --id 17";
+
+// The options that also apply to a configuration file. All others describe --exec or --post.
+constexpr std::array process_options{"--queue",  "--kind",  "--drain",  "--check",     "--id",
+                                     "--nowait", "--grace", "--listen", "--log-format"};
+
+int parse_max_attempts(const std::string& text) {
+    if (text == "unlimited") return unlimited_attempts;
+    const auto count = parse_number<int>(text);
+    if (!count || *count < 1 || *count > 1'000'000)
+        throw UsageError("--max-attempts must be from 1 to 1000000, or unlimited");
+    return *count;
+}
+
+// Splits each value at the last "=", because the key may contain one.
+std::map<std::string, int> parse_key_weights(const std::vector<std::string>& values) {
+    std::map<std::string, int> weights;
+    for (const auto& given : values) {
+        if (given.empty()) continue;
+        const auto equals = given.rfind('=');
+        const auto weight = equals == std::string::npos
+                                ? std::nullopt
+                                : parse_number<int>(given.substr(equals + 1));
+        if (!weight || *weight < 1)
+            throw UsageError(fmt::format("--fair {}: write KEY=N, where N is at least 1", given));
+        if (!weights.emplace(given.substr(0, equals), *weight).second)
+            throw UsageError(fmt::format("--fair {}: this key already has a weight", given));
     }
-    auto* url = work.add_option(
-                        "--post", options.url,
-                        "Send each job to this http or https URL instead of running a command")
-                    ->excludes("--exec", "--batch");
+    return weights;
+}
+
+// Unlike an option that is bound to a std::optional, this keeps an empty value.
+template <class T, class Parse = std::identity>
+CLI::Option* add_work_option(
+    CLI::App& work, const char* name, T& value, const char* help, Parse parse = {}) {
+    return work.add_option_function<std::string>(
+        name, [&value, parse](const std::string& given) { value = parse(given); }, help);
+}
+
+CLI::Option* add_work_duration(
+    CLI::App& work, const char* name, std::optional<std::chrono::milliseconds>& value,
+    const char* help) {
+    const auto parse = [name](const std::string& given) { return parse_duration(name, given); };
+    return add_work_option(work, name, value, help, parse)->type_name("DURATION");
+}
+
+void add_common_work_options(CLI::App& work, WorkCommand& command) {
+    auto& handler = command.options.handler;
+    add_work_option(work, "--exec", handler.exec, "The command for each job, run by sh -c");
+    add_work_option(work, "--post", handler.post, "Send each job to this http or https URL instead")
+        ->excludes("--exec");
     work.add_option(
-            "--header", options.headers,
-            "\"Name: value\" for each request, or @FILE with one per line; may be repeated")
+            "--queue", command.queues,
+            "The queue to consume. Default: default. If repeated, the queues\n"
+            "share the workers, and earlier ones go first")
+        ->allow_extra_args(false);
+    work.add_option("--kind", command.kinds, "Take only jobs of this kind; may be repeated")
+        ->allow_extra_args(false);
+    work.add_option(
+            "--workers", command.options.workers,
+            "Number of concurrent commands or requests. Default: 1")
+        ->check(CLI::Range(1, 10'000));
+    work.add_flag(
+        "--drain", command.drain, "Exit when no job is due, running, scheduled or retrying");
+    work.add_flag(
+        "--check", command.check, "Validate the configuration and exit, without running jobs");
+}
+
+void add_failure_options(CLI::App& work, Config::Subscription& options) {
+    work.option_defaults()->group("Failures");
+    add_work_option(
+        work, "--max-attempts", options.max_attempts,
+        "Attempts before a job is dead, or unlimited. Default: 25, if the\ntable can count attempts and keep dead jobs",
+        parse_max_attempts);
+    add_work_option(
+        work, "--backoff", options.backoff,
+        "MIN..MAX: the retry delay doubles from MIN up to MAX.\nDefault: 1s..1d on such a table, and otherwise 1s..5m",
+        [](const std::string& given) { return parse_option("--backoff", parse_backoff, given); });
+    add_work_duration(
+        work, "--timeout", options.timeout,
+        "Fail a job that takes longer. Default: none, or 30s with --post");
+    work.add_option(
+        "--dead-letter", options.dead_letter,
+        "Move dead jobs to this queue (a table if there is no queue column)");
+}
+
+void add_one_job_options(CLI::App& work, WorkCommand& command) {
+    work.option_defaults()->group("One job");
+    add_work_option(work, "--id", command.id, "Run this job once, even if it is not due, and exit")
+        ->excludes("--drain", "--check");
+    work.add_flag(
+            "--nowait", command.nowait, "Fail instead of waiting if the job cannot be claimed")
+        ->needs("--id");
+}
+
+void add_order_options(CLI::App& work, Config::Subscription& options) {
+    work.option_defaults()->group("Order and fairness");
+    add_work_option(
+        work, "--order", options.order,
+        "Which jobs run one after another. Default: that of the table", parse_ordering)
+        ->check(CLI::IsMember(
+            {"none", "key-local", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
+             "queue-relaxed"}));
+    work.add_flag(
+            "--all-queues", options.all_queues,
+            "Consume every queue of the table; needs order by queue")
+        ->excludes("--queue");
+    work.add_option_function<std::vector<std::string>>(
+            "--fair", [&options](const auto& values) { options.fair = parse_key_weights(values); },
+            "Take jobs from the partition keys in turn. Optional values KEY=N\nlet a key start N jobs per turn")
+        ->expected(0, -1);
+}
+
+void add_input_options(CLI::App& work, Config::Subscription& options) {
+    work.option_defaults()->group("Input");
+    work.add_option(
+            "--batch", options.batch, "Pass up to this many jobs to one command, as lines of JSON")
+        ->check(CLI::Range(1, 1'000'000))
+        ->excludes("--post", "--kind");
+    add_work_duration(
+        work, "--batch-wait", options.batch_wait, "Maximum wait for a batch to fill. Default: 0s")
+        ->needs("--batch");
+    work.add_flag(
+        "--row-json", options.row_json,
+        "Pass all columns as JSON. Default: only without a payload column");
+}
+
+void add_request_options(CLI::App& work, Config::Handler& handler) {
+    work.option_defaults()->group("HTTP requests");
+    work.add_option(
+            "--header", handler.headers,
+            "\"Name: value\", or @FILE with one per line; may be repeated")
         ->allow_extra_args(false)
-        ->needs(url);
-    work.add_option(
-            "--retry-statuses", options.retry_statuses,
-            "The HTTP statuses that retry a job. Default: " +
-                std::string(post::default_retry_statuses))
-        ->needs(url);
-    work.add_option(
-            "--ca-file", options.ca_file, "Trust these PEM certificates instead of the system's")
-        ->needs(url);
-    work.add_option(
-            "--secret-file", options.secret_file,
-            "Sign requests (Standard Webhooks) with the secret in this file")
-        ->needs(url);
-    work.add_option(
-            "--secret-env", options.secret_env,
-            "Sign requests with the secret in the environment variable of this name")
-        ->needs(url)
-        ->excludes("--secret-file");
-    return need_handler;
+        ->needs("--post");
+    add_work_option(
+        work, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's")
+        ->needs("--post");
+    add_work_option(
+        work, "--secret-file", handler.secret_file,
+        "Sign requests (Standard Webhooks) with the secret in this file")
+        ->needs("--post");
+}
+
+void add_service_options(CLI::App& work, WorkCommand& command) {
+    auto& options = command.options;
+    work.option_defaults()->group("Running as a service");
+    add_work_option(
+        work, "--listen", command.listen, "Serve /metrics, /healthz and /readyz on HOST:PORT");
+    add_work_option(
+        work, "--log-format", command.log_format,
+        "The format of the log on standard error. Default: text",
+        [](const std::string& name) { return name == "json" ? LogFormat::json : LogFormat::text; })
+        ->check(CLI::IsMember({"text", "json"}));
+    add_work_duration(
+        work, "--grace", command.grace,
+        "How long jobs may continue after SIGINT or SIGTERM. Default: 30s");
+    add_work_duration(
+        work, "--keep-done", options.keep_done, "Delete done jobs at this age. Default: never");
+    add_work_duration(
+        work, "--keep-dead", options.keep_dead, "Delete dead jobs at this age. Default: never");
+    work.option_defaults()->group("Claiming");
+    add_work_duration(
+        work, "--lease", options.lease,
+        "Time until a crashed worker's jobs are redelivered. Default: 30s");
+    add_work_duration(
+        work, "--poll-interval", options.poll_interval,
+        "Poll interval while the queue is idle. Default: 1s");
+    add_work_option(
+        work, "--lock-key", command.lock_key,
+        "Advisory lock key, e.g. \"account-{account}\". Default: as registered");
+}
+
+void check_work_options(const CLI::App& work, const WorkCommand& command) {
+    for (const auto* option : work.parse_order()) {
+        const auto name = option->get_name();
+        if (!command.has_handler() && std::ranges::count(process_options, name) == 0)
+            throw UsageError(name + " requires --exec or --post");
+    }
+    const auto& exec = command.options.handler.exec;
+    if (exec && exec->find_first_not_of(" \t\n") == std::string::npos)
+        throw UsageError("--exec: the command is empty");
+    if (command.lock_key == "") throw UsageError("--lock-key: the key is empty");
+    if (command.options.timeout == std::chrono::milliseconds(0))
+        throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");
 }
 
 } // namespace
@@ -55,116 +221,17 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<WorkCommand>();
     auto* work = app.add_subcommand(
         "work", "Run a command or send an HTTP request for each job, until stopped");
-    work->footer(
-        "The command gets the payload on standard input, and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and\nROWQ_HEADERS in its environment, and TRACEPARENT if the job has a trace context.\n"
-        "Exit status 0 acks the job, 65 drops it and 75 retries it immediately. Any other status, or a\nsignal, retries it with backoff.\n"
-        "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
-        "headers and payload. The exit status applies to the whole batch.\n"
-        "With --post, the payload is the request's body. A 2xx status acks the job; --retry-statuses and\n"
-        "network errors retry it; any other status makes it dead.\n"
-        "Without --exec or --post, rowq runs all subscriptions in the --config file.\n"
-        "Examples:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5\n"
-        "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8");
-    auto& options = command->options;
-    auto* exec = work->add_option("--exec", options.exec, "The command, run by sh -c");
-    const auto add = [work, exec](const char* name, auto& value, const char* text) {
-        return work->add_option(name, value, text)->needs(exec);
-    };
-    const auto add_duration = [work](const char* name, auto& value, const char* text) {
-        return work->add_option_function<std::string>(
-            name, [name, &value](const std::string& given) { value = parse_duration(name, given); },
-            text);
-    };
-    add("--queue", command->queues.names,
-        "The queue to consume. Default: default. If repeated, the queues share the workers,\n"
-        "and each is served only while those before it have no due jobs")
-        ->allow_extra_args(false);
-    add("--queue-weights", command->queues.weights,
-        "Serve the queues in these proportions instead, such as 3,1")
-        ->delimiter(',')
-        ->allow_extra_args(false)
-        ->check(CLI::Range(1, 1'000'000));
-    add("--workers", options.workers, "Number of concurrent commands or requests. Default: 1")
-        ->check(CLI::Range(1, 10'000));
-    add("--batch", options.batch, "Maximum number of jobs per command run")
-        ->check(CLI::Range(1, 1'000'000));
-    add("--max-attempts", options.max_attempts, "Attempts before a job is dead. Default: unlimited")
-        ->check(CLI::Range(1, 1'000'000));
-    add("--dead-letter", options.dead_letter,
-        "Move dead jobs to this queue (a table if there is no queue column)");
-    add_duration(
-        "--lease", options.lease,
-        "Lease length: time until a crashed worker's jobs are redelivered. Default: 30s")
-        ->needs(exec);
-    add_duration(
-        "--batch-wait", options.batch_wait, "Maximum wait for a batch to fill. Default: 0s")
-        ->needs("--batch");
-    add_duration(
-        "--timeout", options.timeout,
-        "Terminate a command or request that takes longer. Default: none, or 30s with --post")
-        ->needs(exec);
-    add_duration(
-        "--poll-interval", options.poll_interval,
-        "Poll interval while the queue is idle. Default: 1s")
-        ->needs(exec);
-    add_duration("--keep-done", options.keep_done, "Delete done jobs at this age. Default: never")
-        ->needs(exec);
-    add_duration("--keep-dead", options.keep_dead, "Delete dead jobs at this age. Default: never")
-        ->needs(exec);
-    add_duration(
-        "--grace", command->grace,
-        "How long running commands may continue after SIGINT or SIGTERM. Default: 30s");
-    add("--key", command->lock_key,
-        "Advisory lock key, e.g. \"account-{account}\". Default: as registered");
-    work->add_flag(
-            "--all-queues", options.all_queues,
-            "Consume every queue of the table, each in order, up to --workers queues at a time")
-        ->needs(exec);
-    work->add_option_function<std::string>(
-            "--order",
-            [&options](const std::string& name) { options.order = parse_ordering(name); },
-            "Which jobs run one after another. Default: that of the table, or else key-local")
-        ->check(CLI::IsMember(
-            {"none", "key-local", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
-             "queue-relaxed"}))
-        ->needs(exec);
-    add_fairness_options(*work, *exec, options);
-    work->add_flag(
-            "--row-json", options.row_json,
-            "Pass all columns as JSON instead of the payload. Default: only without a payload column")
-        ->needs(exec);
-    work->add_flag(
-        "--drain", command->drain,
-        "Exit when the queue is empty, counting delayed jobs and jobs running elsewhere");
-    auto* listen = work->add_option_function<std::string>(
-        "--listen", [command](const std::string& text) { command->listen = listen_endpoint(text); },
-        "Serve /metrics, /healthz and /readyz on HOST:PORT. Port 0 logs the chosen port");
-    work->add_option_function<std::string>(
-            "--backlog-refresh",
-            [command](const std::string& text) {
-                command->backlog_refresh.reset();
-                if (text != "off")
-                    command->backlog_refresh = parse_duration("--backlog-refresh", text);
-            },
-            "Minimum time between counts of the table's jobs for /metrics, or off. Default: 10s")
-        ->needs(listen);
-    work->add_option_function<std::string>(
-            "--log-format",
-            [command](const std::string& name) {
-                command->log_format = name == "json" ? LogFormat::json : LogFormat::text;
-            },
-            "The format of the log on standard error. Default: text")
-        ->check(CLI::IsMember({"text", "json"}));
-    const auto need_handler = add_post_options(*work, options.post);
-    work->callback([&globals, command, exec, need_handler] {
-        command->has_handler = exec->count() > 0 || command->options.post.url;
-        for (const auto* option : need_handler) {
-            if (option->count() > 0 && !command->has_handler)
-                throw UsageError(option->get_name() + " requires --exec or --post");
-        }
-        GlobalOptions with_secret = globals;
-        with_secret.secret_env = command->options.post.secret_env;
-        run_work(with_secret, *command);
+    work->footer(work_footer);
+    add_common_work_options(*work, *command);
+    add_failure_options(*work, command->options);
+    add_one_job_options(*work, *command);
+    add_order_options(*work, command->options);
+    add_input_options(*work, command->options);
+    add_request_options(*work, command->options.handler);
+    add_service_options(*work, *command);
+    work->callback([&globals, command, work] {
+        check_work_options(*work, *command);
+        if (const int status = run_work(globals, *command)) throw CLI::RuntimeError(status);
     });
 }
 

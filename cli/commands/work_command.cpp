@@ -1,14 +1,20 @@
 // The process of `rowq work`: its broker, listener, watchdog and log.
 #include "commands/work_command.hpp"
 
-#include "commands/commands.hpp"
-#include "commands/limit.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
 #include "commands/work_subscriptions.hpp"
+#include "connection_options.hpp"
+#include "listen_option.hpp"
+#include "table_lookup.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
 
+#include <fmt/format.h>
+#include <sysexits.h>
+
+#include <algorithm>
 #include <atomic>
 #include <map>
 #include <memory>
@@ -22,16 +28,69 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void declare_schedules(Broker& broker, const GlobalOptions& globals) {
-    if (globals.config.empty()) return;
-    for (const auto& declared : load_config(globals).schedules) {
-        GlobalOptions with_table = globals;
-        with_table.table = declared.table;
-        with_table.table_given = false;
-        const auto route = resolve_route(with_table, declared.route, declared.queue);
-        auto schedule = declared.schedule;
-        schedule.queue = route.queue;
-        broker.schedule(route.table, schedule);
+// The exit statuses of --id. A failed job has the status with which a command asks for its outcome.
+enum JobStatus : std::uint8_t {
+    job_done = EX_OK,
+    job_not_found = 4,
+    job_unavailable = 5,
+    job_interrupted = 6,
+    job_dropped = 7,
+    job_snoozed = 8,
+    job_dead = EX_DATAERR,
+    job_retrying = EX_TEMPFAIL,
+};
+
+std::pair<JobStatus, const char*> job_result(std::optional<Outcome> outcome) {
+    if (!outcome) return {job_interrupted, "has no outcome: it was interrupted, cancelled or lost"};
+    switch (outcome->kind()) {
+    case Outcome::Kind::ack: return {job_done, "is done"};
+    case Outcome::Kind::drop: return {job_dropped, "is dropped"};
+    case Outcome::Kind::snooze: return {job_snoozed, "is snoozed"};
+    case Outcome::Kind::dead_letter: return {job_dead, "is dead"};
+    default: return {job_retrying, "will be retried"};
+    }
+}
+
+JobStatus run_one_job(
+    Broker& broker, const std::string& id, bool nowait, const WorkObserver& observer) try {
+    const auto [status, text] =
+        job_result(broker.run_job(id, nowait ? WaitPolicy::nowait : WaitPolicy::wait));
+    observer.log({.message = fmt::format("job {} {}", id, text)});
+    return status;
+} catch (const Error& error) {
+    const bool is_missing = error.code() == ErrorCode::not_found;
+    if (!is_missing && error.cause() != ErrorCause::lock_not_available) throw;
+    observer.log({LogLevel::error, error.what()});
+    return is_missing ? job_not_found : job_unavailable;
+}
+
+// The configuration file, if there is one, with the overrides of the command line.
+Config process_settings(const GlobalOptions& globals, const WorkCommand& command) {
+    Config config = globals.config.empty() ? Config() : load_config(globals);
+    if (command.grace) config.grace = command.grace;
+    // The file's port belongs to the process that serves the file's subscriptions.
+    if (command.listen || command.has_handler() || command.id) config.listen = command.listen;
+    if (command.id) { // running one job changes nothing else
+        config.limits.clear();
+        config.schedules.clear();
+    }
+    return config;
+}
+
+void declare_limits(
+    Broker& broker, const GlobalOptions& globals, const Config& config, bool dry_run) {
+    for (const auto& [name, limit] : config.limits) {
+        const auto table = configured_table(globals, name);
+        if (limit.per_partition_key && !table.has(Role::partition_key))
+            throw std::runtime_error(fmt::format(
+                "{}: a limit with per_partition_key needs a partition key, but {} has none",
+                config.file, name));
+        const Admin admin(broker, table);
+        if (!dry_run)
+            admin.declare_limit(limit);
+        else if (!admin.info().has_control_tables)
+            throw std::runtime_error(fmt::format(
+                "{}: a limit needs the control tables: run \"rowq migrate\"", config.file));
     }
 }
 
@@ -41,8 +100,8 @@ void watch_backlogs(
     std::chrono::milliseconds refresh) {
     std::map<std::string_view, std::pair<const AnyTable*, BacklogOptions>> tables;
     for (const auto& work : subscriptions) {
-        auto& [table, options] = tables[work.route.table.name()];
-        table = &work.route.table;
+        auto& [table, options] = tables[work.table.name()];
+        table = &work.table;
         options.refresh = refresh;
         if (work.options.all_queues) options.max_queues = 0;
         if (options.dead_letter.empty()) options.dead_letter = work.options.dead_letter;
@@ -50,69 +109,88 @@ void watch_backlogs(
     for (const auto& [name, watched] : tables) listener.watch(*watched.first, watched.second);
 }
 
-void serve_queues(
-    const GlobalOptions& globals, const WorkCommand& command,
-    const std::shared_ptr<WorkObserver>& observer) {
-    const Watchdog watchdog; // forks, so it must precede all threads and sockets
-    // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
-    const auto grace = command.grace + 3'500ms;
-    auto options = broker_options(globals).clock(database_clock).observer(observer).grace(grace);
-    const auto metrics = command.listen ? std::make_shared<Metrics>(observer) : nullptr;
-    if (metrics) options.observer(metrics);
-    Broker broker(without_file_creation(globals.db), options);
-    // Listen before the first use of the database, so that probes answer while that hangs.
-    std::optional<WorkListener> listener;
-    if (command.listen) {
-        listener.emplace(*command.listen, globals, broker, metrics);
-        const detail::LogLine line{.message = "listening on " + listener->url()};
-        if (command.listen->port == 0)
-            detail::write_log(command.log_format, line); // even with --quiet
-        else
-            observer->log(line);
-    }
-    const auto subscriptions = work_subscriptions(globals, command);
-    declare_configured_limits(globals, broker);
-    if (listener && command.backlog_refresh)
-        watch_backlogs(*listener, subscriptions, *command.backlog_refresh);
-    for (const auto& work : subscriptions)
-        add_subscription(broker, work, command, globals, watchdog, observer);
-    declare_schedules(broker, globals);
-    observer->when_output_fails([&broker] { broker.request_stop(); });
+int run_broker(
+    Broker& broker, const WorkCommand& command, const Watchdog& watchdog, WorkObserver& observer) {
+    observer.when_output_fails([&broker] { broker.request_stop(); });
+    int status = 0;
     std::atomic<bool> watchdog_died = false;
     {
         const WatchdogMonitor watch(watchdog, [&] {
             watchdog_died = true;
-            observer->log(
-                {detail::LogLevel::error,
+            observer.log(
+                {LogLevel::error,
                  "the watchdog process that cleans up commands was killed: stopping"});
             broker.request_stop();
         });
-        broker.run();
+        if (command.id)
+            status = run_one_job(broker, *command.id, command.nowait, observer);
+        else
+            broker.run();
     }
-    observer->check_output();
-    observer->log({.message = observer->summary()});
+    observer.check_output();
+    if (!command.id) observer.log({.message = observer.summary()});
     if (watchdog_died)
         throw std::runtime_error("stopped because the watchdog process died; restart rowq work");
+    return status;
 }
 
-} // namespace
-
-void run_work(const GlobalOptions& globals, const WorkCommand& command) {
+int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     using Verbosity = WorkObserver::Verbosity;
     const auto verbosity = globals.quiet     ? Verbosity::errors_only
                            : globals.verbose ? Verbosity::everything
                                              : Verbosity::normal;
     const auto observer =
-        std::make_shared<WorkObserver>(verbosity, command.log_format, globals.json);
-    try {
-        serve_queues(globals, command, observer);
-    } catch (const UsageError&) {
-        throw;
-    } catch (const std::exception& error) {
-        if (command.log_format == LogFormat::text) throw;
-        observer->log({detail::LogLevel::error, error.what()});
-        throw CLI::RuntimeError(1);
+        std::make_shared<WorkObserver>(verbosity, globals.log_format, globals.json);
+    const auto config = process_settings(globals, command);
+    const auto endpoint =
+        config.listen ? std::optional(listen_endpoint(*config.listen)) : std::nullopt;
+    const Watchdog watchdog; // forks, so it must precede all threads and sockets
+    const HandlerContext context{
+        globals, watchdog, config.grace.value_or(30s), [observer] { return observer->stopping(); }};
+    // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
+    auto options = broker_options(globals).grace(context.grace + 3'500ms);
+    options.clock(database_clock).observer(observer);
+    const auto metrics = endpoint ? std::make_shared<Metrics>(observer) : nullptr;
+    if (metrics) options.observer(metrics);
+    Broker broker(without_file_creation(globals.db), options);
+    // Listen before the first use of the database, so that probes answer while that hangs.
+    std::optional<WorkListener> listener;
+    if (endpoint && !command.check) {
+        listener.emplace(*endpoint, globals, broker, metrics);
+        const LogLine line{.message = "listening on " + listener->url()};
+        if (endpoint->port == 0)
+            write_log(globals.log_format, line); // even with --quiet
+        else
+            observer->log(line);
     }
+    const auto subscriptions = work_subscriptions(broker, globals, command);
+    if (listener && config.backlog_refresh)
+        watch_backlogs(*listener, subscriptions, *config.backlog_refresh);
+    for (const auto& work : subscriptions)
+        add_subscription(broker, work, context).drain(command.drain);
+    declare_limits(broker, globals, config, command.check);
+    for (const auto& [name, schedule] : config.schedules)
+        broker.schedule(configured_table(globals, name), schedule);
+    if (!command.check) return run_broker(broker, command, watchdog, *observer);
+    std::ranges::for_each(subscriptions, check_programs);
+    broker.check();
+    observer->log({.message = "the configuration is valid"});
+    return 0;
+}
+
+} // namespace
+
+int run_work(GlobalOptions globals, const WorkCommand& command) try {
+    if (command.log_format)
+        globals.log_format = *command.log_format;
+    else if (!globals.config.empty())
+        globals.log_format = load_config(globals).log_format.value_or(LogFormat::text);
+    complete_from_config(globals);
+    return serve_queues(globals, command);
+} catch (const std::exception& error) {
+    if (globals.log_format == LogFormat::text) throw;
+    write_log(globals.log_format, {LogLevel::error, error.what()});
+    return dynamic_cast<const UsageError*>(&error) != nullptr ? 2 : 1;
 }
 
 } // namespace rowq::cli

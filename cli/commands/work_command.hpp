@@ -1,34 +1,36 @@
 // A parsed command line of `rowq work`.
 #pragma once
 
-#include "commands/work_queues.hpp"
-#include "config.hpp"
 #include "global_options.hpp"
-#include "http/server.hpp"
 
-#include <rowq/metrics.hpp>
-#include <rowq/observer.hpp>
+#include <rowq/config.hpp>
 
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace rowq::cli {
 
 struct WorkCommand {
-    bool has_handler = false; // --exec or --post
-    WorkOptions options;
-    WorkQueues queues;
-    std::chrono::milliseconds grace = std::chrono::seconds(30);
+    Config::Subscription options; // applies with --exec or --post
+    std::vector<std::string> queues;
+    std::vector<std::string> kinds; // empty: all
     std::optional<std::string> lock_key;
+    std::optional<std::string> id;
+    bool nowait = false;
     bool drain = false;
-    LogFormat log_format = LogFormat::text;
-    std::optional<http::Endpoint> listen;
-    std::optional<std::chrono::milliseconds> backlog_refresh =
-        BacklogOptions().refresh; // empty: off
+    bool check = false;
+    // These override the configuration file.
+    std::optional<std::chrono::milliseconds> grace;
+    std::optional<LogFormat> log_format;
+    std::optional<std::string> listen;
+
+    [[nodiscard]] bool has_handler() const { return options.handler.exec || options.handler.post; }
 };
 
-// Serves the queues until a signal arrives or, with --drain, until they are empty.
-void run_work(const GlobalOptions& globals, const WorkCommand& command);
+// Serves the queues until a signal arrives, or does what --drain, --id or --check asks for. Returns
+// the exit status.
+[[nodiscard]] int run_work(GlobalOptions globals, const WorkCommand& command);
 
 } // namespace rowq::cli

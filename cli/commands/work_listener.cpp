@@ -1,8 +1,7 @@
 #include "commands/work_listener.hpp"
 
-#include "base/json_object.hpp"
 #include "connection_options.hpp"
-#include "db/database.hpp"
+#include "parsing.hpp"
 #include "table_lookup.hpp"
 
 #include <fmt/format.h>
@@ -20,7 +19,7 @@ constexpr std::chrono::seconds backlog_timeout{5};
 
 http::Response probe_response(bool passed, const Health& health) {
     std::vector<std::string> problems;
-    for (const auto& problem : health.problems) problems.push_back(detail::quote_json(problem));
+    for (const auto& problem : health.problems) problems.push_back(quote_json(problem));
     return {
         .status = passed ? 200 : 503,
         .content_type = "application/json",
@@ -44,8 +43,7 @@ WorkListener::WorkListener(
 
 WorkListener::~WorkListener() {
     // Abandons a reading of the backlog that waits for the database, so that it cannot delay exit.
-    if (const auto database = detail::database_of(reader_).lock())
-        database->set_shutdown_deadline(std::chrono::steady_clock::now());
+    reader_.abort_database_calls();
 }
 
 http::Response WorkListener::respond(const http::Request& request) const {

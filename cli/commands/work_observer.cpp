@@ -49,29 +49,27 @@ void WorkObserver::count(const Event& event) noexcept {
     }
 }
 
-bool WorkObserver::logs(detail::LogLevel level) const noexcept {
-    using detail::LogLevel;
+bool WorkObserver::logs(LogLevel level) const noexcept {
     if (verbosity_ == Verbosity::errors_only) return level == LogLevel::error;
     return verbosity_ == Verbosity::everything || level != LogLevel::debug;
 }
 
-void WorkObserver::log(const detail::LogLine& line) const noexcept {
+void WorkObserver::log(const LogLine& line) const noexcept {
     if (!logs(line.level)) return;
     if (progress_) print_error("\r\033[K"); // clears the running summary
-    detail::write_log(format_, line);
+    write_log(format_, line);
 }
 
 void WorkObserver::print(const Event& event) const {
     const bool is_opened = event.kind == Event::Kind::opened;
-    if (logs(is_opened ? detail::LogLevel::debug : detail::log_level_of(event)))
-        log(detail::log_line_of(event));
+    if (logs(is_opened ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
     if (progress_ && event.kind == Event::Kind::settled) fmt::print(stderr, "\r{}   ", summary());
 }
 
 void WorkObserver::print_json(const Event& event) {
     const std::lock_guard lock(mutex_);
     if (output_error_) return;
-    const auto object = detail::join_json_object(detail::event_members(event));
+    const auto object = event_json(event);
     try {
         print_line(object);
         flush_output();

@@ -1,8 +1,7 @@
 // Reports events while `rowq work` runs and counts outcomes for the final summary.
 #pragma once
 
-#include "broker/log_line.hpp"
-
+#include <rowq/log.hpp>
 #include <rowq/observer.hpp>
 
 #include <atomic>
@@ -24,7 +23,7 @@ public:
     void on(const Event& event) noexcept override;
 
     // Writes a line to the log, unless the verbosity excludes its level.
-    void log(const detail::LogLine& line) const noexcept;
+    void log(const LogLine& line) const noexcept;
 
     // Sets a callback that runs once if writing to standard output fails. Call before any event.
     void when_output_fails(std::function<void()> action) { output_failed_ = std::move(action); }
@@ -40,7 +39,7 @@ public:
 
 private:
     void count(const Event& event) noexcept;
-    [[nodiscard]] bool logs(detail::LogLevel level) const noexcept;
+    [[nodiscard]] bool logs(LogLevel level) const noexcept;
     void print(const Event& event) const;
     void print_json(const Event& event);
 

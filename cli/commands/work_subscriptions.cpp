@@ -1,13 +1,20 @@
 #include "commands/work_subscriptions.hpp"
 
-#include "commands/commands.hpp"
 #include "connection_options.hpp"
 #include "exec/shell_handler.hpp"
 #include "post/post_handler.hpp"
+#include "table_lookup.hpp"
+
+#include <rowq/admin.hpp>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -15,154 +22,250 @@ namespace rowq::cli {
 
 namespace {
 
-using namespace std::chrono_literals;
+using JobHandler = std::function<Outcome(const ShellHandler::Payload&, const Delivery&)>;
 
-std::vector<WorkSubscription> from_command_line(
-    const GlobalOptions& globals, const WorkCommand& command) {
-    const auto& options = command.options;
-    if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
-        throw UsageError("--exec: the command is empty");
-    if (command.lock_key && command.lock_key->empty()) throw UsageError("--key: the key is empty");
-    if (options.all_queues && !command.queues.names.empty())
-        throw UsageError("--all-queues reads every queue: leave --queue out");
-    auto description = describe(globals, command.lock_key.value_or(""));
-    if (options.max_attempts && options.dead_letter.empty() &&
-        !detail::TableSpec(description).has_dead_state())
-        throw UsageError(
-            "--max-attempts needs --dead-letter, because the table has no failed_at column or dead status");
-    std::vector<WorkSubscription> subscriptions;
-    for (const auto& one : command.queues.options_of_each(options)) {
-        auto queue = one.all_queues ? "" : resolve_queue(description, one.queue);
-        subscriptions.push_back(
-            {{detail::Access::make<Table<void>>(description), std::move(queue)}, one});
-    }
-    return subscriptions;
+bool has_handler(const Config::JobOptions& options) {
+    return options.handler.exec || options.handler.post;
 }
 
-std::vector<WorkSubscription> from_file(const GlobalOptions& globals, bool drains) {
+[[noreturn]] void reject_options(const Config::JobOptions& options, const std::string& problem) {
+    if (options.location.empty()) throw UsageError(problem);
+    throw std::runtime_error(options.location + ": " + problem);
+}
+
+// The subscription's kinds, and the subscription itself if it takes the remaining jobs.
+std::vector<Config::JobOptions> all_job_options(const Config::Subscription& subscription) {
+    std::vector<Config::JobOptions> all(subscription.kinds.begin(), subscription.kinds.end());
+    if (has_handler(subscription) || all.empty()) all.push_back(subscription);
+    return all;
+}
+
+// Leaves only the handlers for these kinds and their aliases, and the subscriptions that have one.
+void select_kinds(std::vector<WorkSubscription>& all, const std::vector<std::string>& names) {
+    std::set<std::string> unhandled(names.begin(), names.end());
+    for (auto& [table, options] : all) {
+        std::vector<Config::Kind> selected;
+        std::set<std::string> covered;
+        for (const auto& name : names) {
+            auto kind = options.kind(name);
+            if (!has_handler(kind) || options.batch || !table.has(Role::kind)) continue;
+            unhandled.erase(name);
+            if (!covered.insert(name).second) continue;
+            covered.insert(kind.aliases.begin(), kind.aliases.end());
+            selected.push_back(std::move(kind));
+        }
+        options.kinds = std::move(selected);
+        options.handler = {};
+    }
+    if (!unhandled.empty())
+        throw UsageError(fmt::format(
+            "--kind {}: nothing handles this kind; it needs a table with a kind column, and a command or URL without batch",
+            *unhandled.begin()));
+    std::erase_if(all, [](const auto& work) { return work.options.kinds.empty(); });
+}
+
+// Empty if the job cannot be read. Broker::run_job() then says why.
+std::optional<std::string> queue_of_job(
+    Broker& broker, const AnyTable& table, const std::string& id, bool nowait) {
+    const Admin admin(broker, table);
+    for (;;) {
+        const auto found = admin.explain(id); // waits briefly for a locked table
+        if (found.job && !found.job->queue.empty()) return found.job->queue;
+        if (found.job || nowait || found.reasons.front().code != "table_locked")
+            return std::nullopt;
+    }
+}
+
+// Several queues share one worker pool, by priority in their order.
+std::vector<WorkSubscription> from_command_line(
+    Broker& broker, const GlobalOptions& globals, const WorkCommand& command) {
+    WorkSubscription work{describe(globals, command.lock_key.value_or("")), command.options};
+    auto& options = work.options;
+    if (options.all_queues) return {work};
+    if (command.queues.empty()) {
+        const bool looks_up = command.id && work.table.has(Role::queue);
+        options.queue = resolve_queue(
+            work.table, looks_up ? queue_of_job(broker, work.table, *command.id, command.nowait)
+                                 : std::nullopt);
+        return {work};
+    }
+    if (command.queues.size() > 1)
+        options.worker_pool = WorkerPool{"main", options.workers.value_or(1)};
+    std::vector<WorkSubscription> all;
+    for (const auto& queue : command.queues) {
+        if (std::ranges::count(command.queues, queue) > 1)
+            throw UsageError(fmt::format("--queue: {} is given twice", queue));
+        options.queue = resolve_queue(work.table, queue);
+        options.share.priority = static_cast<int>(all.size());
+        all.push_back(work);
+    }
+    return all;
+}
+
+std::vector<WorkSubscription> from_file(const GlobalOptions& globals, const WorkCommand& command) {
     if (globals.config.empty())
         throw UsageError(
             "nothing to run: pass --exec, --post, or --config with a [[subscription]]");
-    if (globals.table_given)
-        throw UsageError(
-            "--table requires --exec or --post: each [[subscription]] names its own table");
-    std::vector<WorkSubscription> subscriptions;
-    for (const auto& one : load_config(globals).subscriptions) {
-        GlobalOptions with_table = globals;
-        with_table.table = one.table;
-        if (one.options.all_queues) {
-            auto description = describe(with_table);
-            subscriptions.push_back(
-                {{detail::Access::make<Table<void>>(description), {}}, one.options});
-        } else {
-            subscriptions.push_back(
-                {resolve_route(with_table, one.route, one.options.queue), one.options});
-        }
+    const auto& config = load_config(globals);
+    std::vector<WorkSubscription> all;
+    for (const auto& one : config.subscriptions) {
+        if (globals.table_given && one.table != globals.table) continue;
+        if (!command.queues.empty() && std::ranges::count(command.queues, one.queue) == 0) continue;
+        if (command.id && !all.empty() && all.front().options.table != one.table)
+            throw UsageError("--id: the subscriptions read several tables; name one with --table");
+        all.push_back({configured_table(globals, one.table), one});
     }
-    if (subscriptions.empty() && load_config(globals).schedules.empty())
+    if (all.empty() && globals.table_given && command.queues.empty())
         throw UsageError(fmt::format(
-            "{} has no [[subscription]] to serve: add one, or pass --exec", globals.config));
-    if (subscriptions.empty() && drains)
+            "--table {}: {} has no [[subscription]] to this table", globals.table, config.file));
+    for (const auto& queue : command.queues) {
+        if (std::ranges::none_of(all, [&](const auto& one) { return one.options.queue == queue; }))
+            throw UsageError(fmt::format(
+                "--queue {}: {} has no [[subscription]] to this queue", queue, config.file));
+    }
+    if (all.empty() && (config.schedules.empty() || command.id))
+        throw UsageError(fmt::format(
+            "{} has no [[subscription]] to serve: add one, or pass --exec", config.file));
+    if (all.empty() && command.drain)
         throw UsageError(
             "--drain needs a [[subscription]]; to only store a schedule, use \"rowq schedule add\"");
-    return subscriptions;
+    return all;
 }
 
-// Makes the subscription deliver whole rows if it asks for them or the table has no payload.
-WorkSubscription with_input_format(WorkSubscription work) {
-    auto description = detail::Access::description(work.route.table);
-    if (!detail::TableSpec(description).has(detail::Role::payload)) work.options.row_json = true;
-    description.row_json = work.options.row_json;
-    if (work.options.post.url && work.options.sql.fetch.empty())
-        post::add_creation_time_header(description);
-    work.route.table = detail::Access::make<Table<void>>(description);
-    return work;
+void check_job_options(const WorkSubscription& work, const Config::JobOptions& options) {
+    const auto& handler = options.handler;
+    if (!has_handler(options))
+        reject_options(
+            options,
+            fmt::format(
+                R"(a {} needs the command that it runs, or a URL: exec = ".." or post = "..")",
+                work.options.kinds.empty() ? "subscription" : "kind"));
+    if (handler.exec && !handler.cwd.empty() && access((handler.cwd + "/.").c_str(), X_OK) != 0)
+        reject_options(
+            options, fmt::format("cwd: {} is not a folder that this user can enter", handler.cwd));
+    if (work.table.has_dead_state() || !work.options.dead_letter.empty()) return;
+    if (!handler.post && options.max_attempts.value_or(unlimited_attempts) == unlimited_attempts)
+        return;
+    reject_options(
+        options,
+        fmt::format(
+            "{} has no failed_at column or dead status to keep the jobs that {}: describe one, or set {}",
+            work.table.name(), handler.post ? "the server rejects" : "use up their attempts",
+            options.location.empty() ? "--dead-letter" : "dead_letter"));
 }
 
-template <class Handler, class Codec>
-Subscription subscribe(
-    Broker& broker, const WorkSubscription& work, const Handler& handler, const Codec& codec) {
-    const auto& route = work.route;
-    return work.options.all_queues ? broker.subscribe(route.table, all_queues, handler, codec)
-                                   : broker.subscribe(route, handler, codec);
+// Requests get the creation time as a header of the job. It then counts towards the idempotency key,
+// and tells apart equal jobs with a reused id or from different databases.
+Table<void> table_to_read(const WorkSubscription& work) {
+    auto table = work.table.to_table();
+    if (work.options.row_json) table = table.row_json();
+    const bool posts = std::ranges::any_of(
+        all_job_options(work.options), [](const auto& one) { return bool(one.handler.post); });
+    const bool fetches = work.options.sql && !work.options.sql->fetch.empty();
+    const auto created_at = work.table.column(Role::created_at);
+    if (!posts || fetches || created_at.empty() || work.table.is_header_column(created_at))
+        return table;
+    return table.header_column(created_at);
 }
 
-Subscription subscribe(Broker& broker, const WorkSubscription& work, const ShellHandler& shell) {
-    if (!work.options.batch)
-        return subscribe(
-            broker, work,
-            [shell](const ShellHandler::Payload& payload, const Delivery& delivery) {
-                return shell.run(payload, delivery);
-            },
-            nullptr);
-    const auto run_batch = [shell](
-                               std::span<const ShellHandler::Payload> payloads,
-                               std::span<const Delivery> deliveries) {
-        return shell.run_batch(payloads, deliveries);
+ShellHandler shell_handler(
+    const WorkSubscription& work, const Config::JobOptions& options,
+    const HandlerContext& context) {
+    Command command;
+    command.shell_text = options.handler.exec.value();
+    command.cwd = options.handler.cwd;
+    command.timeout = options.timeout;
+    command.stdout_to_stderr = context.globals.json;
+    command.captures_stderr = work.table.has(Role::errors) || work.table.has(Role::last_error);
+    if (context.globals.log_format == LogFormat::json) command.json_line = LogLine();
+    // A command that calls rowq must find the file from its own working directory.
+    if (const char* file = std::getenv("ROWQ_CONFIG"); file != nullptr && *file != '\0')
+        command.environment["ROWQ_CONFIG"] = std::filesystem::absolute(file).string();
+    for (const auto& name : secret_variables(context.globals)) command.environment[name].reset();
+    for (const auto& [name, value] : options.handler.env) command.environment[name] = value;
+    return {
+        context.watchdog,
+        {std::move(command), context.grace, context.is_stopping, work.options.row_json}};
+}
+
+JobHandler job_handler(
+    const WorkSubscription& work, const Config::JobOptions& options,
+    const HandlerContext& context) try {
+    if (options.handler.exec)
+        return [shell = shell_handler(work, options, context)](
+                   const auto& payload, const auto& job) { return shell.run(payload, job); };
+    const auto endpoint = std::make_shared<post::PostHandler>(post::PostHandler::Config{
+        .options = options.handler,
+        .table = std::string(work.table.name()),
+        .timeout = options.timeout,
+        .grace = context.grace,
+        .is_stopping = context.is_stopping});
+    return [endpoint](const auto& payload, const auto& job) {
+        return endpoint->run(payload ? *payload : std::string_view(), job);
     };
-    return subscribe(broker, work, run_batch, Utf8Text{}).batch(*work.options.batch);
+} catch (const UsageError& error) {
+    reject_options(options, error.what());
 }
 
-Subscription subscribe_to_post(
-    Broker& broker, const WorkSubscription& work, const WorkCommand& command,
-    const std::shared_ptr<WorkObserver>& observer) {
-    const detail::TableSpec table(detail::Access::description(work.route.table));
-    if (!table.has_dead_state() && work.options.dead_letter.empty())
-        throw UsageError(fmt::format(
-            "{} has no failed_at column or dead status to keep the jobs that the server rejects: "
-            "describe one, or set --dead-letter",
-            table.name()));
-    const auto handler = std::make_shared<post::PostHandler>(post::PostHandler::Config{
-        .options = work.options.post,
-        .table = table.name(),
-        .timeout = work.options.timeout,
-        .grace = command.grace,
-        .is_stopping = [observer] { return observer->stopping(); }});
-    const auto send = [handler](const ShellHandler::Payload& payload, const Delivery& delivery) {
-        return handler->run(payload ? *payload : std::string_view(), delivery);
-    };
-    return subscribe(broker, work, send, nullptr).on_failure(post::PostHandler::on_failure);
+// The handlers enforce timeouts themselves, because they can kill a command or abort a request.
+template <class Options>
+Options without_timeout(Options options) {
+    options.timeout.reset();
+    return options;
 }
 
 } // namespace
 
-std::vector<WorkSubscription> work_subscriptions(
-    const GlobalOptions& globals, const WorkCommand& command) {
-    return command.has_handler ? from_command_line(globals, command)
-                               : from_file(globals, command.drain);
+AnyTable configured_table(GlobalOptions globals, const std::string& name) {
+    globals.table = name;
+    return describe(globals);
 }
 
-void add_subscription(
-    Broker& broker, const WorkSubscription& declared, const WorkCommand& command,
-    const GlobalOptions& globals, const Watchdog& watchdog,
-    const std::shared_ptr<WorkObserver>& observer) {
-    const auto work = with_input_format(declared);
-    const auto& options = work.options;
-    if (options.timeout == 0ms)
-        throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");
-    const detail::TableSpec table(detail::Access::description(work.route.table));
-    const ShellHandler shell(
-        watchdog, {.text = options.exec,
-                   .grace = command.grace,
-                   .is_stopping = [observer] { return observer->stopping(); },
-                   .row_json = options.row_json,
-                   .timeout = options.timeout,
-                   .stdout_to_stderr = globals.json,
-                   .captures_stderr = table.records_failures(),
-                   .hidden_variables = secret_variables(globals)});
-    auto subscription = options.post.url ? subscribe_to_post(broker, work, command, observer)
-                                         : subscribe(broker, work, shell);
-    subscription.workers(options.workers).drain(command.drain).sql(options.sql);
-    if (options.worker_pool) subscription.workers(*options.worker_pool, options.share);
-    if (options.batch_wait) subscription.batch_wait(*options.batch_wait);
-    if (options.order) subscription.order(*options.order);
-    if (options.fair) subscription.fair(options.key_weights);
-    if (options.lease) subscription.lease(*options.lease);
-    if (options.poll_interval) subscription.poll_interval(*options.poll_interval);
-    if (options.keep_done) subscription.keep_done(*options.keep_done);
-    if (options.keep_dead) subscription.keep_dead(*options.keep_dead);
-    if (options.max_attempts) subscription.max_attempts(*options.max_attempts);
-    if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
+std::vector<WorkSubscription> work_subscriptions(
+    Broker& broker, const GlobalOptions& globals, const WorkCommand& command) {
+    auto all = command.has_handler() ? from_command_line(broker, globals, command)
+                                     : from_file(globals, command);
+    if (!command.kinds.empty()) select_kinds(all, command.kinds);
+    return all;
+}
+
+Subscription add_subscription(
+    Broker& broker, WorkSubscription work, const HandlerContext& context) {
+    auto& options = work.options;
+    for (const auto& one : all_job_options(options)) check_job_options(work, one);
+    if (!work.table.has(Role::payload)) options.row_json = true;
+    const auto subscribe = [&, table = table_to_read(work)](const auto& handler, auto codec) {
+        return without_timeout(options).apply_to(
+            options.all_queues ? broker.subscribe(table, all_queues, handler, codec)
+                               : broker.subscribe(table, options.queue, handler, codec));
+    };
+    if (options.batch) {
+        const auto run_batch = [shell = shell_handler(work, options, context)](
+                                   std::span<const ShellHandler::Payload> payloads,
+                                   std::span<const Delivery> deliveries) {
+            return shell.run_batch(payloads, deliveries);
+        };
+        return subscribe(run_batch, Utf8Text{});
+    }
+    if (options.kinds.empty()) return subscribe(job_handler(work, options, context), nullptr);
+    Kinds kinds;
+    for (const auto& kind : options.kinds)
+        without_timeout(kind).apply_to(kinds.add(kind.name, job_handler(work, kind, context)));
+    if (has_handler(options)) kinds.otherwise(job_handler(work, options, context));
+    return subscribe(kinds, nullptr);
+}
+
+void check_programs(const WorkSubscription& work) {
+    for (const auto& options : all_job_options(work.options)) {
+        const auto text = options.handler.exec.value_or("");
+        const auto word = text.substr(0, text.find_first_of(" \t\n;|&<>"));
+        const bool is_plain_path = word.find('/') != std::string::npos &&
+                                   word.find_first_of("$`'\"\\=~*?[({#") == std::string::npos;
+        const auto program = std::filesystem::path(options.handler.cwd) / word;
+        if (is_plain_path && access(program.c_str(), X_OK) != 0)
+            reject_options(
+                options, program.lexically_normal().string() + " is missing or not executable");
+    }
 }
 
 } // namespace rowq::cli

@@ -2,31 +2,41 @@
 #pragma once
 
 #include "commands/work_command.hpp"
-#include "commands/work_observer.hpp"
 #include "exec/watchdog.hpp"
 
 #include <rowq/broker.hpp>
 
-#include <memory>
+#include <functional>
 #include <vector>
 
 namespace rowq::cli {
 
 // A queue and the options for consuming it.
 struct WorkSubscription {
-    Route route;
-    WorkOptions options;
+    AnyTable table;
+    Config::Subscription options;
 };
 
-// Reads them from the command line if it names a handler, and otherwise from --config. Describing a
-// table may use the database. Throws UsageError.
-[[nodiscard]] std::vector<WorkSubscription> work_subscriptions(
-    const GlobalOptions& globals, const WorkCommand& command);
+// What all handlers of the process share.
+struct HandlerContext {
+    const GlobalOptions& globals;
+    const Watchdog& watchdog;
+    std::chrono::milliseconds grace;
+    std::function<bool()> is_stopping;
+};
 
-// Subscribes with a handler that runs the command or sends the request. Throws UsageError.
-void add_subscription(
-    Broker& broker, const WorkSubscription& work, const WorkCommand& command,
-    const GlobalOptions& globals, const Watchdog& watchdog,
-    const std::shared_ptr<WorkObserver>& observer);
+// Describes a table that the configuration file names. May use the database.
+[[nodiscard]] AnyTable configured_table(GlobalOptions globals, const std::string& name);
+
+// Reads them from the command line if it names a handler. Otherwise returns those of the
+// configuration file that --table, --queue and --kind select. May use the database.
+[[nodiscard]] std::vector<WorkSubscription> work_subscriptions(
+    Broker& broker, const GlobalOptions& globals, const WorkCommand& command);
+
+// Subscribes with handlers that run the commands or send the requests. Throws if one is invalid.
+Subscription add_subscription(Broker& broker, WorkSubscription work, const HandlerContext& context);
+
+// Throws if a command starts with the path of a program that cannot be run.
+void check_programs(const WorkSubscription& work);
 
 } // namespace rowq::cli

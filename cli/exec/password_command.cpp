@@ -1,5 +1,6 @@
 #include "exec/password_command.hpp"
 
+#include "exec/stderr_relay.hpp"
 #include "file_descriptor.hpp"
 
 #include <fcntl.h>
@@ -32,11 +33,11 @@ constexpr std::size_t max_password_output = 65'536;
 
 // Starts the command in its own process group. It gets no standard input, which may hold payloads.
 pid_t start_password_command(
-    std::string& command, std::span<const std::string> hidden_variables, int output) {
+    const PasswordCommand& command, int output, const Descriptor& error_output) {
     std::vector<char*> environment;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view text(*entry);
-        if (std::ranges::count(hidden_variables, text.substr(0, text.find('='))) == 0)
+        if (std::ranges::count(command.hidden_variables, text.substr(0, text.find('='))) == 0)
             environment.push_back(*entry);
     }
     environment.push_back(nullptr);
@@ -44,6 +45,8 @@ pid_t start_password_command(
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+    if (error_output) posix_spawn_file_actions_adddup2(&files, error_output.get(), STDERR_FILENO);
+    if (!command.cwd.empty()) posix_spawn_file_actions_addchdir_np(&files, command.cwd.c_str());
     posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
     posix_spawnattr_t attributes;
     posix_spawnattr_init(&attributes);
@@ -54,8 +57,8 @@ pid_t start_password_command(
     posix_spawnattr_setsigdefault(&attributes, &signals);
     posix_spawnattr_setflags(
         &attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    std::string shell = "sh", option = "-c";
-    const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
+    std::string shell = "sh", option = "-c", text = command.text;
+    const std::array<char*, 4> arguments{shell.data(), option.data(), text.data(), nullptr};
     pid_t process = 0;
     const int error =
         posix_spawn(&process, "/bin/sh", &files, &attributes, arguments.data(), environment.data());
@@ -94,15 +97,18 @@ int wait_for_password_command(pid_t process, int input, std::string& output) {
 
 } // namespace
 
-std::string run_password_command(
-    std::string command, std::span<const std::string> hidden_variables) {
+std::string run_password_command(const PasswordCommand& command) {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0) throw_password_start_error(errno);
     const Descriptor reading(ends[0]), writing(ends[1]);
     fcntl(reading.get(), F_SETFL, O_NONBLOCK);
     std::string output;
-    const int status = wait_for_password_command(
-        start_password_command(command, hidden_variables, writing.get()), reading.get(), output);
+    std::optional<StderrRelay> relay;
+    if (command.log_format == LogFormat::json) relay.emplace(LogLine());
+    const pid_t process =
+        start_password_command(command, writing.get(), relay ? relay->take_input() : Descriptor());
+    const int status = wait_for_password_command(process, reading.get(), output);
+    if (relay) static_cast<void>(relay->finish([] { return true; }));
     if (WIFSIGNALED(status))
         throw std::runtime_error(
             fmt::format("--password-command was killed by signal {}", WTERMSIG(status)));

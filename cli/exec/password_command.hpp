@@ -1,14 +1,22 @@
 // Runs the shell command of --password-command.
 #pragma once
 
-#include <span>
+#include <rowq/observer.hpp>
+
 #include <string>
+#include <vector>
 
 namespace rowq::cli {
 
+struct PasswordCommand {
+    std::string text; // for sh -c
+    std::string cwd;  // empty: that of this process
+    std::vector<std::string> hidden_variables;
+    LogFormat log_format; // for its standard error
+};
+
 // Returns the first line of the command's output. Throws std::runtime_error if the command fails or
 // times out; the message contains neither the command nor its output. Thread safe.
-[[nodiscard]] std::string run_password_command(
-    std::string command, std::span<const std::string> hidden_variables);
+[[nodiscard]] std::string run_password_command(const PasswordCommand& command);
 
 } // namespace rowq::cli

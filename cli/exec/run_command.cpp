@@ -31,10 +31,13 @@ CommandResult run_command(
     const Watchdog& watchdog, const Command& command,
     const std::function<bool()>& should_terminate) {
     using Clock = std::chrono::steady_clock;
-    std::optional<StderrRelay> relay;
-    if (command.captures_stderr) relay.emplace();
-    const auto [process, ended] =
-        spawn(watchdog, command, relay ? relay->take_input() : Descriptor());
+    std::optional<StderrRelay> relay, stdout_relay;
+    if (command.captures_stderr || command.json_line) relay.emplace(command.json_line);
+    if (command.stdout_to_stderr && command.json_line)
+        stdout_relay.emplace(command.json_line, "stdout");
+    const auto [process, ended] = spawn(
+        watchdog, command, stdout_relay ? stdout_relay->take_input() : Descriptor(),
+        relay ? relay->take_input() : Descriptor());
     const auto started = Clock::now();
     const auto is_overdue = [&] {
         return command.timeout && Clock::now() - started >= *command.timeout;
@@ -59,7 +62,9 @@ CommandResult run_command(
     waitpid(process, &status, 0);
     if (WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) end.signal = WTERMSIG(status);
-    if (relay) end.stderr_tail = relay->finish([&] { return is_overdue() || should_terminate(); });
+    const auto give_up = [&] { return is_overdue() || should_terminate(); };
+    if (stdout_relay) static_cast<void>(stdout_relay->finish(give_up));
+    if (relay) end.stderr_tail = relay->finish(give_up);
     return end;
 }
 

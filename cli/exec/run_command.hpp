@@ -3,12 +3,13 @@
 
 #include "exec/watchdog.hpp"
 
+#include <rowq/log.hpp>
+
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace rowq::cli {
 
@@ -17,10 +18,12 @@ struct Command {
     std::string input;
     // Environment variables that the command gets in addition to those of this process. One
     // without a value is removed.
-    std::vector<std::pair<std::string, std::optional<std::string>>> environment;
+    std::map<std::string, std::optional<std::string>> environment;
+    std::string cwd; // empty: that of this process
     std::optional<std::chrono::milliseconds> timeout;
-    bool stdout_to_stderr = false; // redirects standard output to standard error
-    bool captures_stderr = false;  // fills CommandResult::stderr_tail
+    bool stdout_to_stderr = false;    // redirects standard output to standard error
+    bool captures_stderr = false;     // fills CommandResult::stderr_tail
+    std::optional<LogLine> json_line; // wraps each line that goes to standard error
 };
 
 // How a command ended.

@@ -1,35 +1,40 @@
 // Builds a command's input and environment, and maps its exit status to an outcome.
 #include "exec/shell_handler.hpp"
 
-#include "base/json_object.hpp"
+#include "parsing.hpp"
 
+#include <rowq/config.hpp>
 #include <rowq/schedule.hpp>
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <sys/stat.h>
+#include <sysexits.h>
 
 #include <algorithm>
+#include <array>
 #include <condition_variable>
 #include <csignal>
+#include <cstdlib>
+#include <filesystem>
 #include <mutex>
 #include <new>
+#include <sstream>
 #include <system_error>
 
 namespace rowq::cli {
 
 namespace {
 
-// Exit codes of a command, after sysexits.h: EX_DATAERR drops, EX_TEMPFAIL retries.
-constexpr int drop_code = 65;
-constexpr int retry_code = 75;
-
-// True if the system ran out of descriptors, memory, disk space or processes, or if the watchdog
-// was killed (broken pipe).
+// True if the system ran out of descriptors, memory, disk space or processes, if the watchdog
+// was killed (broken pipe), or if the working directory is gone.
 bool is_host_failure(const std::error_code& code) {
     return code == std::errc::too_many_files_open ||
            code == std::errc::too_many_files_open_in_system ||
            code == std::errc::not_enough_memory || code == std::errc::no_space_on_device ||
-           code == std::errc::resource_unavailable_try_again || code == std::errc::broken_pipe;
+           code == std::errc::resource_unavailable_try_again || code == std::errc::broken_pipe ||
+           code == std::errc::no_such_file_or_directory;
 }
 
 // True if the command was terminated because rowq is shutting down. A service manager may signal
@@ -56,8 +61,8 @@ void set_trace_variables(Command& command, std::span<const Delivery> deliveries)
     const auto unless_empty = [](const std::string& value) {
         return value.empty() ? std::nullopt : std::optional(value);
     };
-    command.environment.emplace_back("TRACEPARENT", unless_empty(trace.traceparent));
-    command.environment.emplace_back("TRACESTATE", unless_empty(trace.tracestate));
+    command.environment["TRACEPARENT"] = unless_empty(trace.traceparent);
+    command.environment["TRACESTATE"] = unless_empty(trace.tracestate);
 }
 
 void set_schedule_variables(Command& command, const Delivery& delivery) {
@@ -67,64 +72,129 @@ void set_schedule_variables(Command& command, const Delivery& delivery) {
         name = run->schedule;
         time = run->time_text();
     }
-    command.environment.emplace_back("ROWQ_SCHEDULE", name);
-    command.environment.emplace_back("ROWQ_SCHEDULED_AT", time);
+    command.environment["ROWQ_SCHEDULE"] = name;
+    command.environment["ROWQ_SCHEDULED_AT"] = time;
+}
+
+// Removes the whitespace between tokens. Parsing the text would round its numbers.
+std::string compact_json(std::string_view valid) {
+    std::string compact;
+    bool in_string = false, escaped = false;
+    for (const char c : valid) {
+        if (in_string || c > ' ') compact += c;
+        if (c == '"' && !escaped) in_string = !in_string;
+        escaped = c == '\\' && !escaped;
+    }
+    return compact;
+}
+
+std::string batch_line(const ShellHandler::Payload& payload, const Delivery& job, bool is_row) {
+    const auto id = to_string(job.id());
+    const auto& headers = job.headers();
+    auto line = fmt::format(
+        R"({{"id":{},"attempt":{},"queue":{},"headers":{})",
+        std::holds_alternative<std::string>(job.id()) ? quote_json(id) : id, job.attempt(),
+        quote_json(job.queue()),
+        is_valid_json(headers) ? compact_json(headers) : quote_json(headers));
+    if (!job.kind().empty()) line += R"(,"kind":)" + quote_json(job.kind());
+    if (const auto& key = job.partition_key()) line += R"(,"partition_key":)" + quote_json(*key);
+    if (is_row) return line + R"(,"row":)" + payload.value() + "}\n";
+    return line + R"(,"payload":)" + (payload ? quote_json(*payload) : "null") + "}\n";
 }
 
 } // namespace
 
+// The file in which a command may ask for an outcome. Only the command creates it, so that other
+// commands need no writable folder. Its name cannot be guessed, and is never used again.
+class OutcomeFile {
+public:
+    OutcomeFile() {
+        std::array<unsigned char, 16> random{};
+        if (getentropy(random.data(), random.size()) != 0)
+            throw HandlerNotStarted(
+                "a command cannot be started: the system has no random numbers");
+        const char* folder = std::getenv("TMPDIR");
+        path_ = std::filesystem::absolute(folder != nullptr && *folder != '\0' ? folder : "/tmp") /
+                fmt::format("rowq-outcome.{:02x}", fmt::join(random, ""));
+    }
+    ~OutcomeFile() { unlink(path_.c_str()); }
+    OutcomeFile(const OutcomeFile&) = delete;
+    OutcomeFile& operator=(const OutcomeFile&) = delete;
+
+    [[nodiscard]] const std::string& path() const noexcept { return path_; }
+
+    // Empty if there is no file. Throws JobFailure if it is unclear what the command asks for.
+    [[nodiscard]] std::optional<Outcome> read() const {
+        struct stat status {};
+        if (lstat(path_.c_str(), &status) != 0) return std::nullopt;
+        const Descriptor file(open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+        std::array<char, 256> buffer{};
+        const auto size = file ? ::read(file.get(), buffer.data(), buffer.size()) : -1;
+        if (size < 0 || status.st_uid != geteuid())
+            throw JobFailure("the file ROWQ_OUTCOME cannot be read, or belongs to another user");
+        const std::string text(buffer.data(), static_cast<std::size_t>(size));
+        if (const auto outcome = parse(text)) return outcome;
+        throw JobFailure(
+            R"(ROWQ_OUTCOME must hold "retry_after DURATION", "snooze DURATION" or "drop")",
+            std::nullopt, text);
+    }
+
+private:
+    [[nodiscard]] static std::optional<Outcome> parse(const std::string& text) try {
+        std::string name, delay, rest;
+        std::istringstream(text) >> name >> delay >> rest;
+        if (name == "drop" && delay.empty()) return drop();
+        if (name == "snooze" && rest.empty()) return snooze(rowq::parse_duration(delay));
+        if (name == "retry_after" && rest.empty()) return retry_after(rowq::parse_duration(delay));
+        return std::nullopt;
+    } catch (const Error&) {
+        return std::nullopt;
+    }
+
+    std::string path_;
+};
+
 Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) const {
     Command command = this->command(payload.value_or(""), delivery);
     if (options_.row_json) command.input += '\n';
-    command.environment.emplace_back("ROWQ_ID", to_string(delivery.id()));
-    command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
-    command.environment.emplace_back("ROWQ_HEADERS", delivery.headers());
-    command.environment.emplace_back("ROWQ_PARTITION_KEY", delivery.partition_key());
+    command.environment["ROWQ_ID"] = to_string(delivery.id());
+    command.environment["ROWQ_ATTEMPT"] = std::to_string(delivery.attempt());
+    command.environment["ROWQ_HEADERS"] = delivery.headers();
+    command.environment["ROWQ_PARTITION_KEY"] = delivery.partition_key();
+    command.environment["ROWQ_KIND"] = delivery.kind();
+    if (auto& line = command.json_line) {
+        line->fields.emplace_back("id", delivery.id());
+        if (!delivery.kind().empty()) line->fields.emplace_back("kind", delivery.kind());
+    }
     set_trace_variables(command, std::span(&delivery, 1));
     set_schedule_variables(command, delivery);
-    return run(command, std::span(&delivery, 1));
+    return run(std::move(command), std::span(&delivery, 1));
 }
 
 Outcome ShellHandler::run_batch(
     std::span<const Payload> payloads, std::span<const Delivery> deliveries) const {
-    using detail::quote_json;
     std::string lines;
-    for (std::size_t i = 0; i < payloads.size(); ++i) {
-        const auto& delivery = deliveries[i];
-        auto headers = delivery.headers();
-        if (const auto members = detail::split_json_object(headers))
-            headers = detail::join_json_object(*members);
-        const auto id = to_string(delivery.id());
-        detail::JsonMembers job{
-            {"id", std::holds_alternative<std::string>(delivery.id()) ? quote_json(id) : id},
-            {"attempt", std::to_string(delivery.attempt())},
-            {"queue", quote_json(delivery.queue())},
-            {"headers", detail::is_valid_json(headers) ? headers : quote_json(headers)}};
-        if (const auto& key = delivery.partition_key())
-            job.push_back({"partition_key", quote_json(*key)});
-        if (options_.row_json)
-            job.push_back({"row", payloads[i].value()});
-        else
-            job.push_back({"payload", payloads[i] ? quote_json(*payloads[i]) : "null"});
-        lines.append(detail::join_json_object(job)).append("\n");
-    }
+    for (std::size_t i = 0; i < payloads.size(); ++i)
+        lines += batch_line(payloads[i], deliveries[i], options_.row_json);
     Command command = this->command(std::move(lines), deliveries.front());
-    command.environment.emplace_back("ROWQ_JOBS", std::to_string(payloads.size()));
+    command.environment["ROWQ_JOBS"] = std::to_string(payloads.size());
     set_trace_variables(command, deliveries);
-    return run(command, deliveries);
+    return run(std::move(command), deliveries);
 }
 
 Command ShellHandler::command(std::string input, const Delivery& first) const {
-    Command made{options_.text,    std::move(input),          {{"ROWQ_QUEUE", first.queue()}},
-                 options_.timeout, options_.stdout_to_stderr, options_.captures_stderr};
-    for (const auto& name : options_.hidden_variables)
-        made.environment.emplace_back(name, std::nullopt);
+    Command made = options_.command;
+    made.input = std::move(input);
+    made.environment["ROWQ_QUEUE"] = first.queue();
+    if (made.json_line) made.json_line->fields.emplace_back("queue", first.queue());
     return made;
 }
 
 // Terminates the command on timeout, after the grace period, if all its jobs may have lost their
 // claims, or if one is cancelled.
-Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deliveries) const try {
+Outcome ShellHandler::run(Command command, std::span<const Delivery> deliveries) const try {
+    const OutcomeFile outcome_file;
+    command.environment["ROWQ_OUTCOME"] = outcome_file.path();
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto cancelled = [&] { return std::ranges::find_if(deliveries, &Delivery::cancelled); };
     const auto end = run_command(watchdog_, command, [&] {
@@ -146,32 +216,31 @@ Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deli
     }
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
-    return outcome_of(end, deliveries);
+    return outcome_of(end, outcome_file);
 } catch (const std::system_error& error) {
-    if (is_host_failure(error.code())) throw detail::HandlerNotStarted(error.what());
+    if (is_host_failure(error.code())) throw HandlerNotStarted(error.what());
     throw;
 } catch (const std::bad_alloc&) {
-    throw detail::HandlerNotStarted("a command cannot be started: out of memory");
+    throw HandlerNotStarted("a command cannot be started: out of memory");
 }
 
-// The exception omits standard error, which the log already shows.
-Outcome ShellHandler::outcome_of(
-    const CommandResult& end, std::span<const Delivery> deliveries) const {
-    const bool exited = !end.timed_out && !end.terminated && end.signal == 0;
-    if (exited && end.exit_code == 0) return ack();
-    if (exited && end.exit_code == drop_code) return drop();
-    const auto reason = failure_reason(end);
-    const auto message = end.stderr_tail.empty() ? reason : reason + ": " + end.stderr_tail;
-    for (const auto& delivery : deliveries)
-        detail::Access::state(delivery).failure_message = message;
-    if (exited && end.exit_code == retry_code) return retry();
-    throw std::runtime_error(reason);
+// Standard error goes into the failure's details, because the log already shows it.
+Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& file) const {
+    if (end.timed_out || end.terminated || end.signal != 0)
+        throw JobFailure(failure_reason(end), std::nullopt, end.stderr_tail);
+    auto outcome = file.read();
+    if (outcome && outcome->kind() != Outcome::Kind::retry_after) return *outcome;
+    if (!outcome && end.exit_code == EX_OK) return ack();
+    if (!outcome && end.exit_code == EX_DATAERR) outcome = dead_letter();
+    throw JobFailure(failure_reason(end), outcome, end.stderr_tail);
 }
 
 std::string ShellHandler::failure_reason(const CommandResult& end) const {
-    if (end.timed_out) return fmt::format("timed out after {} ms", options_.timeout->count());
+    if (end.timed_out)
+        return fmt::format("timed out after {} ms", options_.command.timeout->count());
     if (end.terminated) return "the command was terminated before it finished";
     if (end.signal != 0) return fmt::format("killed by signal {}", end.signal);
+    if (end.exit_code == EX_OK) return "the command asked for a retry";
     return fmt::format("exit status {}", end.exit_code);
 }
 

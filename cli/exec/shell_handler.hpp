@@ -12,9 +12,10 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace rowq::cli {
+
+class OutcomeFile;
 
 // Runs the command for each delivery; shared by the workers.
 class ShellHandler {
@@ -22,21 +23,17 @@ public:
     using Payload = std::optional<std::string>; // empty if the column is NULL
 
     struct Options {
-        std::string text;                  // for sh -c
+        Command command;                   // what all runs have in common
         std::chrono::milliseconds grace;   // time from the start of shutdown to SIGTERM
         std::function<bool()> is_stopping; // whether the broker is shutting down
         bool row_json = false;             // each payload is a row as JSON
-        std::optional<std::chrono::milliseconds> timeout;
-        bool stdout_to_stderr = false;
-        bool captures_stderr = false; // adds the tail of standard error to recorded failures
-        std::vector<std::string> hidden_variables = {}; // commands do not inherit these
     };
 
     ShellHandler(const Watchdog& watchdog, Options options)
         : watchdog_(watchdog), options_(std::move(options)) {}
 
     // Passes the payload on standard input and the metadata in the environment. Throws if the
-    // command times out, is killed, or exits with a code that maps to no outcome.
+    // job fails.
     [[nodiscard]] Outcome run(const Payload& payload, const Delivery& delivery) const;
 
     // Passes one line of JSON per job on standard input.
@@ -45,9 +42,8 @@ public:
 
 private:
     [[nodiscard]] Command command(std::string input, const Delivery& first) const;
-    [[nodiscard]] Outcome run(const Command& command, std::span<const Delivery> deliveries) const;
-    [[nodiscard]] Outcome outcome_of(
-        const CommandResult& end, std::span<const Delivery> deliveries) const;
+    [[nodiscard]] Outcome run(Command command, std::span<const Delivery> deliveries) const;
+    [[nodiscard]] Outcome outcome_of(const CommandResult& end, const OutcomeFile& file) const;
     [[nodiscard]] std::string failure_reason(const CommandResult& end) const;
 
     const Watchdog& watchdog_;

@@ -57,7 +57,8 @@ struct ChildSetup {
     char* const* environment;
     int input;
     int error_output; // negative: inherit standard error
-    bool stdout_to_stderr;
+    int output;       // negative: inherit standard output
+    const char* cwd;  // null: inherit it
     int watchdog;
     unsigned first_private_fd; // the first descriptor to close on exec
     pid_t parent;
@@ -80,7 +81,7 @@ child_main(void* given) {
     }
     if (syscall(SYS_getppid) != setup.parent) return 127; // the worker died before PR_SET_PDEATHSIG
     syscall(SYS_dup3, setup.input, STDIN_FILENO, 0);
-    if (setup.stdout_to_stderr) syscall(SYS_dup3, STDERR_FILENO, STDOUT_FILENO, 0);
+    if (setup.output >= 0) syscall(SYS_dup3, setup.output, STDOUT_FILENO, 0);
     if (setup.error_output >= 0) syscall(SYS_dup3, setup.error_output, STDERR_FILENO, 0);
     constexpr std::size_t mask_size = _NSIG / 8;
     const std::array<unsigned long, 8> nothing{}; // the default action, and an empty mask
@@ -89,7 +90,8 @@ child_main(void* given) {
     syscall(SYS_rt_sigprocmask, SIG_SETMASK, nothing.data(), nullptr, mask_size);
     // Not every client library sets close-on-exec on its sockets.
     syscall(SYS_close_range, setup.first_private_fd, ~0U, CLOSE_RANGE_CLOEXEC);
-    syscall(SYS_execve, "/bin/sh", setup.arguments, setup.environment);
+    if (setup.cwd == nullptr || syscall(SYS_chdir, setup.cwd) == 0)
+        syscall(SYS_execve, "/bin/sh", setup.arguments, setup.environment);
     setup.error = errno;
     return 127;
 }
@@ -99,10 +101,8 @@ std::vector<std::string> merged_environment(const Command& command) {
     std::vector<std::string> merged;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view text(*entry);
-        bool replaced = false;
-        for (const auto& [name, value] : command.environment)
-            replaced = replaced || text.substr(0, text.find('=')) == name;
-        if (!replaced) merged.emplace_back(text);
+        if (!command.environment.contains(std::string(text.substr(0, text.find('=')))))
+            merged.emplace_back(text);
     }
     for (const auto& [name, value] : command.environment) {
         if (value) merged.push_back(name + "=" + *value);
@@ -126,7 +126,8 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 } // namespace
 
 ChildProcess spawn(
-    const Watchdog& watchdog, const Command& command, const Descriptor& error_output) {
+    const Watchdog& watchdog, const Command& command, const Descriptor& output,
+    const Descriptor& error_output) {
     const Descriptor input = input_file(command.input);
     std::vector<std::string> words{"sh", "-c", command.shell_text};
     auto variables = merged_environment(command);
@@ -137,7 +138,8 @@ ChildProcess spawn(
         environment.data(),
         input.get(),
         error_output.get(),
-        command.stdout_to_stderr,
+        command.stdout_to_stderr && !output ? STDERR_FILENO : output.get(),
+        command.cwd.empty() ? nullptr : command.cwd.c_str(),
         watchdog.pipe(),
         watchdog.first_private_fd(),
         getpid()};
@@ -154,7 +156,9 @@ ChildProcess spawn(
         watchdog.unregister(process);
         waitpid(process, nullptr, 0);
     }
-    throw std::system_error(setup.error, std::generic_category(), "a command cannot be started");
+    throw std::system_error(
+        setup.error, std::generic_category(),
+        "a command cannot be started" + (command.cwd.empty() ? "" : " in " + command.cwd));
 }
 
 } // namespace rowq::cli

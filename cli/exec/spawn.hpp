@@ -12,9 +12,10 @@ struct ChildProcess {
 };
 
 // Starts the command, which is killed if the calling thread exits. Throws std::system_error, or
-// std::runtime_error if an environment variable is too long. `error_output`, if open, becomes the
-// command's standard error.
+// std::runtime_error if an environment variable is too long. `output` and `error_output`, if open,
+// become the command's standard output and standard error.
 [[nodiscard]] ChildProcess spawn(
-    const Watchdog& watchdog, const Command& command, const Descriptor& error_output);
+    const Watchdog& watchdog, const Command& command, const Descriptor& output,
+    const Descriptor& error_output);
 
 } // namespace rowq::cli

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 namespace rowq::cli {
 
@@ -20,6 +21,7 @@ namespace {
 
 // Leaves room for the exit status within the 2,000 bytes of a recorded message.
 constexpr std::size_t max_stderr_tail = 1'900;
+constexpr std::size_t max_open_line = 65'536;
 
 // Discards the text if standard error is closed or its disk is full.
 void pass_to_stderr(std::string_view text) {
@@ -39,11 +41,33 @@ void pass_to_stderr(std::string_view text) {
 
 struct StderrRelay::State {
     Descriptor pipe;
+    std::optional<LogLine> json_line;
     std::mutex mutex; // guards what follows, and reads from the pipe
     std::condition_variable progressed;
     std::string tail;
     std::uint64_t bytes_read = 0;
     std::uint64_t bytes_passed = 0;
+    std::string open_line; // held back until its end arrives
+    bool finished = false; // finish() has passed on the open line, and no later one is held back
+
+    // Returns what can be passed on now that `text` has arrived.
+    std::string take_ready(std::string_view text) {
+        open_line += text;
+        auto size = json_line && !finished ? open_line.rfind('\n') + 1 : open_line.size();
+        if (open_line.size() - size > max_open_line) size = open_line.size();
+        auto ready = open_line.substr(0, size);
+        open_line.erase(0, size);
+        return ready;
+    }
+
+    void pass_on(std::string_view text) const {
+        if (!json_line) return pass_to_stderr(text);
+        auto line = *json_line;
+        for (std::size_t at = 0; at < text.size(); at += line.message.size() + 1) {
+            line.message = text.substr(at, text.find('\n', at) - at);
+            write_log(LogFormat::json, line);
+        }
+    }
 
     void copy_until_closed() {
         std::array<char, 65'536> buffer{}; // a whole pipe, so that reads do not split lines
@@ -58,8 +82,9 @@ struct StderrRelay::State {
             bytes_read += text.size();
             tail += text;
             if (tail.size() > max_stderr_tail) tail.erase(0, tail.size() - max_stderr_tail);
+            const auto ready = take_ready(text);
             lock.unlock();
-            pass_to_stderr(text);
+            pass_on(ready);
             lock.lock();
             bytes_passed = bytes_read;
             progressed.notify_all();
@@ -67,7 +92,10 @@ struct StderrRelay::State {
     }
 };
 
-StderrRelay::StderrRelay() : state_(std::make_shared<State>()) {
+StderrRelay::StderrRelay(std::optional<LogLine> json_line, const char* stream)
+    : state_(std::make_shared<State>()) {
+    if (json_line) json_line->fields.emplace_back("stream", stream);
+    state_->json_line = std::move(json_line);
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0)
         throw std::system_error(errno, std::generic_category(), "a command cannot be started");
@@ -87,7 +115,12 @@ std::string StderrRelay::finish(const std::function<bool()>& give_up) {
         if (give_up()) break;
     }
     auto tail = state_->tail.substr(0, state_->tail.find_last_not_of(" \t\r\n") + 1);
-    return state_->bytes_read > max_stderr_tail ? "..." + tail : tail;
+    if (state_->bytes_read > max_stderr_tail) tail.insert(0, 3, '.');
+    state_->finished = true;
+    const auto rest = all_passed() ? state_->take_ready("") : "";
+    lock.unlock();
+    state_->pass_on(rest);
+    return tail;
 }
 
 } // namespace rowq::cli

@@ -3,8 +3,11 @@
 
 #include "file_descriptor.hpp"
 
+#include <rowq/log.hpp>
+
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace rowq::cli {
@@ -14,7 +17,9 @@ namespace rowq::cli {
 // keeps the pipe open.
 class StderrRelay {
 public:
-    StderrRelay(); // throws std::system_error
+    // With `json_line`, each line of output is logged as its message, with the field `stream`.
+    // Throws std::system_error.
+    explicit StderrRelay(std::optional<LogLine> json_line, const char* stream = "stderr");
 
     // Returns the pipe's write end, for the command. Call once.
     [[nodiscard]] Descriptor take_input() noexcept { return std::move(input_); }

@@ -5,6 +5,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -80,12 +82,19 @@ void Watchdog::unregister(pid_t session) const noexcept {
 
 // The write end of a pipe reports an event only when its reader has died.
 WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action)
-    : thread_([this, pipe = watchdog.pipe(), on_death = std::move(action)] {
-          if (stopped_.wait(pipe)) on_death();
-      }) {}
+    : stopped_(eventfd(0, EFD_CLOEXEC)) {
+    if (!stopped_)
+        throw std::system_error(errno, std::generic_category(), "cannot monitor the watchdog");
+    thread_ = std::thread([this, pipe = watchdog.pipe(), on_death = std::move(action)] {
+        std::array<pollfd, 2> events{{{pipe, 0, 0}, {stopped_.get(), POLLIN, 0}}};
+        while (poll(events.data(), events.size(), -1) < 0 && errno == EINTR) {
+        }
+        if (events[0].revents != 0) on_death();
+    });
+}
 
 WatchdogMonitor::~WatchdogMonitor() {
-    stopped_.set();
+    eventfd_write(stopped_.get(), 1);
     thread_.join();
 }
 

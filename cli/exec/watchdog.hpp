@@ -1,7 +1,6 @@
 // Kills running commands when their worker dies.
 #pragma once
 
-#include "base/event_fd.hpp"
 #include "file_descriptor.hpp"
 
 #include <sys/types.h>
@@ -44,7 +43,7 @@ public:
     WatchdogMonitor& operator=(const WatchdogMonitor&) = delete;
 
 private:
-    detail::EventFd stopped_;
+    Descriptor stopped_; // an eventfd
     std::thread thread_;
 };
 

@@ -1,7 +1,8 @@
 #include "post/header_fields.hpp"
 
-#include "base/version.hpp"
 #include "global_options.hpp"
+
+#include <rowq/version.hpp>
 
 #include <fmt/format.h>
 
@@ -70,7 +71,7 @@ std::vector<std::string> common_headers(std::span<const std::string> given) {
             headers.push_back(std::move(line));
     };
     add_default("Content-Type: application/json");
-    add_default(fmt::format("User-Agent: rowq/{}", detail::version()));
+    add_default(fmt::format("User-Agent: rowq/{}", version()));
     add_default("Expect:"); // keeps libcurl from waiting for "100 Continue" before a large body
     return headers;
 }

@@ -1,15 +1,11 @@
 // Builds a job's request, and maps the response to an outcome.
 #include "post/post_handler.hpp"
 
-#include "base/backoff.hpp"
-#include "base/sanitize_text.hpp"
-#include "consume/job_policy.hpp"
 #include "global_options.hpp"
 #include "post/header_fields.hpp"
 #include "post/response_rules.hpp"
-#include "table/description.hpp"
 
-#include <rowq/table.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -25,13 +21,8 @@ namespace {
 
 constexpr std::chrono::seconds default_post_timeout{30};
 
-// A response that is not a success. Without an outcome, the job is retried with backoff.
-struct NotDelivered : std::runtime_error {
-    NotDelivered(const std::string& text, std::optional<Outcome> chosen)
-        : std::runtime_error(text), outcome(chosen) {}
-
-    std::optional<Outcome> outcome;
-};
+// 409 is the usual answer to a repeated Idempotency-Key whose first request is still running.
+constexpr std::string_view default_retry_statuses = "408,409,429,5xx";
 
 std::chrono::sys_seconds unix_now() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
@@ -44,7 +35,7 @@ std::string read_option_file(const std::string& path, std::string_view what) {
     return text.str();
 }
 
-std::vector<std::string> read_given_headers(const Options& options) {
+std::vector<std::string> read_given_headers(const Config::Handler& options) {
     std::vector<std::string> headers;
     for (const auto& given : options.headers) {
         if (!given.starts_with('@')) {
@@ -59,16 +50,15 @@ std::vector<std::string> read_given_headers(const Options& options) {
     return headers;
 }
 
-std::set<long> read_retry_statuses(const Options& options) {
+std::set<long> read_retry_statuses(const Config::Handler& options) {
     auto statuses =
         parse_statuses(options.retry_statuses.value_or(std::string(default_retry_statuses)));
     if (!statuses)
-        throw UsageError(
-            "--retry-statuses must list statuses from 300 to 599, such as 409,429,5xx");
+        throw UsageError("retry_statuses must list statuses from 300 to 599, such as 409,429,5xx");
     return std::move(*statuses);
 }
 
-std::optional<Signer> read_signer(const Options& options) {
+std::optional<Signer> read_signer(const Config::Handler& options) {
     if (options.secret_file) return Signer(read_option_file(*options.secret_file, "secret"));
     if (!options.secret_env) return std::nullopt;
     // The error omits the name, in case the user has passed the secret in its place.
@@ -87,7 +77,7 @@ PostHandler::PostHandler(Config config)
       common_headers_(common_headers(given_headers_)),
       signer_(read_signer(config_.options)),
       client_(
-          {config_.options.url.value_or(""), config_.options.ca_file,
+          {config_.options.post.value_or(""), config_.options.ca_file,
            config_.timeout.value_or(default_post_timeout)}) {
     const auto& ca_file = config_.options.ca_file;
     if (ca_file && read_option_file(*ca_file, "CA").find("CERTIFICATE-----") == std::string::npos)
@@ -101,7 +91,7 @@ std::vector<std::string> PostHandler::headers_of(
         if (!value.empty()) headers.push_back(fmt::format("{}: {}", name, value));
     };
     // A row as JSON includes the attempt and the lease, so the key uses only its other columns.
-    const auto row_hash = detail::Access::state(delivery).content.row_json_hash;
+    const auto row_hash = delivery.row_hash();
     const auto id = to_string(delivery.id());
     const auto key = idempotency_key(
         {config_.table, id, delivery.headers(),
@@ -110,6 +100,7 @@ std::vector<std::string> PostHandler::headers_of(
     add("Rowq-Id", encode_field_value(id));
     add("Rowq-Attempt", std::to_string(delivery.attempt()));
     add("Rowq-Queue", encode_field_value(delivery.queue()));
+    add("Rowq-Kind", encode_field_value(delivery.kind()));
     add("Rowq-Partition-Key", encode_field_value(delivery.partition_key().value_or("")));
     add("Rowq-Headers", encode_field_value(delivery.headers()));
     const auto trace = delivery.trace(); // validated, so it is printable ASCII
@@ -159,26 +150,10 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     if (status_class == StatusClass::delivered) return ack();
     // The body may quote the payload, so it goes into the job's row but not into the log.
     const auto reason = fmt::format("HTTP status {}", reply.status);
-    if (!reply.body.empty())
-        detail::Access::state(delivery).failure_message =
-            reason + ": " + detail::printable(without_secrets(reply.body, secrets_of(headers)));
-    if (status_class == StatusClass::rejected) throw NotDelivered(reason, dead_letter());
+    const auto answer = printable(without_secrets(reply.body, secrets_of(headers)));
+    if (status_class == StatusClass::rejected) throw JobFailure(reason, dead_letter(), answer);
     const auto delay = parse_retry_after(reply.retry_after, unix_now());
-    throw NotDelivered(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt);
-}
-
-Outcome PostHandler::on_failure(const std::exception& error, const Delivery& delivery) {
-    const auto* response = dynamic_cast<const NotDelivered*>(&error);
-    if (response != nullptr && response->outcome) return *response->outcome;
-    return detail::consume::after_failure({}, delivery.attempt(), detail::random_jitter());
-}
-
-void add_creation_time_header(detail::Description& description) {
-    const detail::TableSpec table(description);
-    if (!table.has(detail::Role::created_at)) return;
-    const std::string& column = table.column(detail::Role::created_at);
-    if (!table.is_header_column(column))
-        detail::add_column(description, detail::Role::header_column, column, true);
+    throw JobFailure(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt, answer);
 }
 
 } // namespace rowq::cli::post

@@ -2,15 +2,13 @@
 #pragma once
 
 #include "post/http_client.hpp"
-#include "post/options.hpp"
 #include "post/signing.hpp"
 
+#include <rowq/config.hpp>
 #include <rowq/delivery.hpp>
-#include <rowq/detail/description.hpp>
 #include <rowq/outcome.hpp>
 
 #include <chrono>
-#include <exception>
 #include <functional>
 #include <optional>
 #include <set>
@@ -25,7 +23,7 @@ namespace rowq::cli::post {
 class PostHandler {
 public:
     struct Config {
-        Options options;
+        rowq::Config::Handler options;
         std::string table;
         std::optional<std::chrono::milliseconds> timeout;
         std::chrono::milliseconds grace;   // time from the start of shutdown to the abort
@@ -37,9 +35,6 @@ public:
 
     // Throws if the job was not delivered, so that the failure is logged and counted.
     [[nodiscard]] Outcome run(std::string_view body, const Delivery& delivery);
-
-    // The subscription's failure policy.
-    [[nodiscard]] static Outcome on_failure(const std::exception& error, const Delivery& delivery);
 
 private:
     [[nodiscard]] std::vector<std::string> headers_of(
@@ -53,9 +48,5 @@ private:
     std::optional<Signer> signer_;
     HttpClient client_;
 };
-
-// Makes the table's created_at column, if any, a header of each job. It then counts towards the
-// idempotency key, and tells apart equal jobs with a reused id or from different databases.
-void add_creation_time_header(detail::Description& description);
 
 } // namespace rowq::cli::post

@@ -1,6 +1,6 @@
 #include "post/response_rules.hpp"
 
-#include "base/value_conversions.hpp"
+#include "parsing.hpp"
 
 #include <curl/curl.h>
 
@@ -43,7 +43,7 @@ std::optional<std::set<long>> parse_statuses(std::string_view list) {
         if (entry.size() != 3 || entry[0] < '3' || entry[0] > '5') return std::nullopt;
         if (entry.ends_with("xx")) {
             for (long last = 0; last < 100; ++last) statuses.insert((entry[0] - '0') * 100L + last);
-        } else if (const auto status = detail::parse_number<long>(entry)) {
+        } else if (const auto status = parse_number<long>(entry)) {
             statuses.insert(*status);
         } else {
             return std::nullopt;

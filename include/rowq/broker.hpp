@@ -285,6 +285,11 @@ public:
     ///   or without the control tables.
     void schedule(const AnyTable& table, const Schedule& schedule);
 
+    /// Checks the subscriptions and schedules against the database, as start() does, but starts
+    /// nothing and changes nothing. The observer gets the warnings.
+    /// @throws Error as start().
+    void check();
+
     /// Validates every subscription (see docs/interfaces/errors.md) and starts the workers in the
     /// background.
     /// @throws Error listing the failed checks. Nothing runs then, and start() may be retried.
@@ -321,6 +326,11 @@ public:
     /// @throws Error `invalid_config`, without stopping, if called from one of this broker's
     ///   handlers, which would wait for itself. Use request_stop() there.
     void stop();
+
+    /// Makes the database calls of this broker, its publishers and its Admin objects fail instead of
+    /// waiting, now and from now on, so that a database that hangs cannot delay the program's exit.
+    /// Does not block. stop() does this by itself for a broker that has started.
+    void abort_database_calls();
 
     /// Asks run() to stop the broker and return. Does not block; safe to call from a handler. A
     /// broker that was started with start() keeps running until stop().

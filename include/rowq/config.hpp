@@ -30,23 +30,24 @@ using BackoffRange = std::pair<std::chrono::milliseconds, std::chrono::milliseco
 struct ROWQ_API Config {
     /// What `rowq work` does with a job. The library itself runs no commands and sends no requests.
     struct Handler {
-        std::optional<std::string> exec = {};        ///< a command for `sh -c`; excludes `post`
-        std::map<std::string, std::string> env = {}; ///< variables that the command also gets
-        std::string cwd = {};                        ///< the command's working directory
-        std::optional<std::string> post = {};        ///< a URL, which may contain credentials
-        std::vector<std::string> headers = {};       ///< `Name: value`, or an at sign and a file
-        std::optional<std::string> ca_file = {};     ///< replaces the system's certificates
-        std::optional<std::string> secret_file = {}; ///< holds the secret that signs requests
-        std::optional<std::string> secret_env = {};  ///< the variable that holds that secret
+        std::optional<std::string> exec = {};           ///< a command for `sh -c`; excludes `post`
+        std::map<std::string, std::string> env = {};    ///< variables that the command also gets
+        std::string cwd = {};                           ///< the command's working directory
+        std::optional<std::string> post = {};           ///< a URL, which may contain credentials
+        std::vector<std::string> headers = {};          ///< `Name: value`, or an at sign and a file
+        std::optional<std::string> ca_file = {};        ///< replaces the system's certificates
+        std::optional<std::string> secret_file = {};    ///< holds the secret that signs requests
+        std::optional<std::string> secret_env = {};     ///< the variable that holds that secret
         std::optional<std::string> retry_statuses = {}; ///< such as "409,429,5xx"
     };
 
     /// The options that a kind inherits from its subscription, unless it sets them itself.
     struct JobOptions {
-        Handler handler = {};                                  ///< for `rowq work`
-        std::optional<int> max_attempts = {};                  ///< may be unlimited_attempts
-        std::optional<BackoffRange> backoff = {};              ///< see rowq::Subscription::backoff()
-        std::optional<std::chrono::milliseconds> timeout = {}; ///< see rowq::Subscription::timeout()
+        Handler handler = {};                     ///< for `rowq work`
+        std::optional<int> max_attempts = {};     ///< may be unlimited_attempts
+        std::optional<BackoffRange> backoff = {}; ///< see rowq::Subscription::backoff()
+        std::optional<std::chrono::milliseconds> timeout =
+            {};                    ///< see rowq::Subscription::timeout()
         std::string location = {}; ///< "FILE:LINE:COLUMN" of the entry, for error messages
     };
 
@@ -82,8 +83,8 @@ struct ROWQ_API Config {
         std::optional<std::map<std::string, int>> fair = {}; ///< weights by partition key, if on
         std::optional<CustomSql> sql = {};                   ///< `[subscription.sql]`
 
-        /// Returns the entry with this name or alias. For any other name, returns a kind with the
-        /// subscription's options.
+        /// Returns the entry with this name or alias, with its other names as the aliases. For any
+        /// other name, returns a kind with the subscription's options.
         [[nodiscard]] Kind kind(std::string_view name) const;
 
         /// Sets the options that the file gives, and returns `target`. Its other options stay as
@@ -111,16 +112,18 @@ struct ROWQ_API Config {
         Schedule schedule = {}; ///< including its queue
     };
 
-    std::string file = {};                               ///< the name that errors use
+    std::string file = {};   ///< the name that errors use
+    std::string folder = {}; ///< where relative paths start; empty: the working directory
     std::optional<std::string> db = {};                  ///< see url()
     std::optional<std::string> db_env = {};              ///< see url()
     std::optional<std::chrono::milliseconds> grace = {}; ///< see BrokerOptions::grace()
     std::optional<std::size_t> pool_size = {};           ///< see BrokerOptions::pool_size()
     std::optional<std::chrono::milliseconds> connect_timeout = {};   ///< see BrokerOptions
     std::optional<std::chrono::milliseconds> statement_timeout = {}; ///< see BrokerOptions
-    std::vector<std::string> on_connect = {}; ///< SQL statements for each new connection
-    std::optional<LogFormat> log_format = {}; ///< see log_observer()
-    std::optional<std::string> listen = {};   ///< "HOST:PORT" for the metrics of `rowq work`
+    std::vector<std::string> on_connect = {};         ///< SQL statements for each new connection
+    std::optional<std::string> password_command = {}; ///< only the CLI runs it
+    std::optional<LogFormat> log_format = {};         ///< see log_observer()
+    std::optional<std::string> listen = {}; ///< "HOST:PORT" for the metrics of `rowq work`
     /// The minimum time between the counts of jobs for those metrics. Empty: off.
     std::optional<std::chrono::milliseconds> backlog_refresh = std::chrono::seconds(10);
 
@@ -159,7 +162,7 @@ struct ROWQ_API Config {
 /// @throws Error `invalid_config` for any other text.
 [[nodiscard]] ROWQ_API std::chrono::milliseconds parse_duration(std::string_view text);
 
-/// Parses "MIN..MAX", such as "10s..1h". A single duration stands for both.
+/// Parses "MIN..MAX", such as "10s..1h".
 /// @throws Error `invalid_config` for any other text, or if MIN exceeds MAX.
 [[nodiscard]] ROWQ_API BackoffRange parse_backoff(std::string_view text);
 

@@ -4,6 +4,7 @@
 #include <rowq/codec.hpp>
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/delivery_state.hpp>
+#include <rowq/failure.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/trace_context.hpp>
 #include <rowq/value.hpp>
@@ -74,6 +75,12 @@ public:
     template <class T>
     [[nodiscard]] T headers() const {
         return detail::decoded([&]() -> T { return DefaultCodec<T>{}.decode(headers()); });
+    }
+
+    /// With Table::row_json(), returns a hash of the columns that stay the same between attempts,
+    /// for idempotency keys. The JSON itself changes with the attempt count and the lease.
+    [[nodiscard]] std::optional<std::size_t> row_hash() const noexcept {
+        return state_->content.row_json_hash;
     }
 
     /// Returns the trace context in the job's headers, which is empty if there is no valid one.

@@ -102,7 +102,7 @@ enum class LogFormat {
 
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
 /// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out`, `stuck`
-/// and `reconnected`, and for `stopped` if deliveries were released.
+/// and `reconnected`, for each dropped job, and for `stopped` if deliveries were released.
 [[nodiscard]] ROWQ_API std::shared_ptr<Observer> log_observer(LogFormat format = LogFormat::text);
 
 } // namespace rowq

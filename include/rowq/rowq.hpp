@@ -3,6 +3,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/config.hpp>
 #include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/publisher.hpp>

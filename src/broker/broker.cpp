@@ -32,10 +32,15 @@ void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
     owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), schedule);
 }
 
+void Broker::check() { owned_core(*core_).check(); }
 void Broker::start() { owned_core(*core_).start(); }
 void Broker::run() { owned_core(*core_).run(); }
 void Broker::stop() {
     if (core_->process().is_current()) core_->stop();
+}
+void Broker::abort_database_calls() {
+    if (core_->process().is_current())
+        core_->database()->set_shutdown_deadline(std::chrono::steady_clock::now());
 }
 void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();

@@ -235,8 +235,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     throw error.at(config.table.name(), config.name());
 }
 
-void BrokerCore::start() {
-    const std::lock_guard lock(mutex_);
+broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
     if (state_ != State::starting)
         throw Error(
             ErrorCode::closed, state_ == State::running ? "the broker is already running"
@@ -249,11 +248,24 @@ void BrokerCore::start() {
     add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
-    consume::SharedPools pools;
     for (auto& config : subscriptions_) {
         config.table = control::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
     }
+    return opened;
+}
+
+void BrokerCore::check() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    static_cast<void>(open_all(pools));
+    schedules_.check(*database_);
+}
+
+void BrokerCore::start() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    auto opened = open_all(pools);
     open_services(opened);
     consumers_ = std::move(opened);
     router_.emplace(runtime_, *database_, *options_.observer, consumers_);

@@ -39,6 +39,7 @@ public:
 
     void add(consume::SubscriptionConfig config);
     void declare(TableSpec table, Schedule schedule);
+    void check();
     void start();
     void run();
     void stop();
@@ -75,6 +76,7 @@ private:
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
         consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
         consume::SharedPools& pools);
+    [[nodiscard]] broker::Consumers open_all(consume::SharedPools& pools);
     void open_services(const broker::Consumers& consumers);
     void stop_services();
     void add_connections(std::size_t count);

@@ -24,6 +24,10 @@ void BrokerSchedules::declare(TableSpec table, Schedule schedule) {
     }
 }
 
+void BrokerSchedules::check(db::Database& database) const {
+    for (const auto& [name, declared] : declared_) store(database, declared, true);
+}
+
 void BrokerSchedules::open(
     const runtime::Runtime& runtime, db::Database& database, notify::Notifier& notifier,
     const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
@@ -86,13 +90,16 @@ const TableSpec& BrokerSchedules::description(
     return *ranked.rbegin()->second;
 }
 
-void BrokerSchedules::store(db::Database& database, const Declared& declared) try {
+void BrokerSchedules::store(db::Database& database, const Declared& declared, bool dry_run) try {
     const auto limits = database.lock_limits(default_lock_timeout);
     cron::ScheduleStore stored(database, declared.table.name(), limits);
     stored.require();
     const cron::ScheduledJobs jobs(database, declared.table, limits);
     for (const auto& [name, schedule] : declared.schedules) try {
-            cron::declare(stored, jobs, schedule);
+            if (dry_run)
+                jobs.check(schedule);
+            else
+                cron::declare(stored, jobs, schedule);
         } catch (const Error& error) {
             throw cron::about_schedule(error, name);
         }

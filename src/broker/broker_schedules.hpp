@@ -20,6 +20,9 @@ public:
     // Throws `invalid_config` if the schedule is invalid or its name has been declared.
     void declare(TableSpec table, Schedule schedule);
 
+    // Throws as open() would, but stores nothing.
+    void check(db::Database& database) const;
+
     // Stores the declared schedules and creates the runners. Throws Error if a schedule does not fit
     // its table or cannot be stored; it may then be called again. The arguments must outlive this
     // object.
@@ -36,7 +39,7 @@ private:
         std::map<std::string, Schedule> schedules = {}; // by name
     };
 
-    static void store(db::Database& database, const Declared& declared);
+    static void store(db::Database& database, const Declared& declared, bool dry_run = false);
     [[nodiscard]] const TableSpec& description(
         const std::string& table, const Schedule& schedule,
         const std::deque<consume::SubscriptionConfig>& subscriptions) const;

@@ -1,8 +1,8 @@
-#include "broker/log_line.hpp"
-
+#include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
 
 #include <rowq/clock.hpp>
+#include <rowq/log.hpp>
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
@@ -33,8 +33,7 @@ public:
     explicit LogObserver(LogFormat format) : format_(format) {}
 
     void on(const Event& event) noexcept override try {
-        if (detail::log_level_of(event) != detail::LogLevel::debug)
-            detail::write_log(format_, detail::log_line_of(event));
+        if (log_level_of(event) != LogLevel::debug) write_log(format_, log_line_of(event));
     } catch (...) {
         return; // a logging failure must not stop job processing
     }
@@ -49,10 +48,6 @@ std::shared_ptr<Observer> log_observer(LogFormat format) {
     return std::make_shared<LogObserver>(format);
 }
 
-} // namespace rowq
-
-namespace rowq::detail {
-
 namespace {
 
 std::string_view outcome_name(const std::optional<Outcome>& outcome) {
@@ -61,10 +56,18 @@ std::string_view outcome_name(const std::optional<Outcome>& outcome) {
     return outcome == dead_letter() ? "dead letter" : to_string(outcome->kind());
 }
 
+// Such as "job 7 (email)".
+std::string job_name(const Event& event) {
+    if (event.job_id == nullptr) return "a job";
+    const auto job = "job " + to_string(*event.job_id);
+    return event.job_kind.empty() ? job
+                                  : fmt::format("{} ({})", job, shortened(event.job_kind, 200));
+}
+
 std::string describe_routine_event(const Event& event) {
     std::string text(to_string(event.kind));
     if (event.job_id != nullptr)
-        text += fmt::format(" job {} attempt {}", rowq::to_string(*event.job_id), event.attempt);
+        text += fmt::format(" {} attempt {}", job_name(event), event.attempt);
     if (event.count > 0) text += fmt::format(" {}", event.count);
     if (event.outcome) text += fmt::format(" {}", to_string(event.outcome->kind()));
     if (!event.text.empty()) text += fmt::format(": {}", event.text);
@@ -72,8 +75,7 @@ std::string describe_routine_event(const Event& event) {
 }
 
 std::string describe_event(const Event& event) {
-    const std::string job =
-        event.job_id != nullptr ? "job " + rowq::to_string(*event.job_id) : "a job";
+    const std::string job = job_name(event);
     switch (event.kind) {
     case Event::Kind::opened: return fmt::format("reading table {}", event.table);
     case Event::Kind::warning: return fmt::format("warning: {}", event.text);
@@ -90,6 +92,10 @@ std::string describe_event(const Event& event) {
             return fmt::format("{} cannot be decoded: {} (skipped)", job, event.text);
         return fmt::format(
             "{} cannot be decoded: {} (outcome: {})", job, event.text, outcome_name(event.outcome));
+    case Event::Kind::settled:
+        return event.outcome == drop()
+                   ? fmt::format("{} was dropped on attempt {}", job, event.attempt)
+                   : describe_routine_event(event);
     case Event::Kind::error:
         return fmt::format(
             "error: {}",
@@ -114,6 +120,31 @@ std::string log_time(Timestamp time) {
     return fmt::format("{}T{}Z", text.substr(0, 10), text.substr(11, 12));
 }
 
+std::string id_json(const Id& id) {
+    return std::holds_alternative<std::string>(id) ? detail::quote_json(to_string(id))
+                                                   : to_string(id);
+}
+
+detail::JsonMembers event_members(const Event& event) {
+    detail::JsonMembers members{{"event", detail::quote_json(to_string(event.kind))}};
+    if (event.job_id != nullptr) members.push_back({"id", id_json(*event.job_id)});
+    if (!event.job_kind.empty()) members.push_back({"kind", detail::quote_json(event.job_kind)});
+    if (event.attempt > 0) members.push_back({"attempt", std::to_string(event.attempt)});
+    if (event.count > 0) members.push_back({"count", std::to_string(event.count)});
+    if (event.outcome)
+        members.push_back({"outcome", detail::quote_json(to_string(event.outcome->kind()))});
+    if (!event.text.empty()) members.push_back({"text", detail::quote_json(event.text)});
+    const auto add_time = [&](const char* name, std::optional<std::chrono::microseconds> time) {
+        if (time)
+            members.push_back(
+                {name, fmt::format("{:.6f}", std::chrono::duration<double>(*time).count())});
+    };
+    add_time("wait_seconds", event.wait_time);
+    add_time("run_seconds", event.run_time);
+    add_time("claim_seconds", event.claim_time);
+    return members;
+}
+
 std::string text_log_line(Timestamp time, const LogLine& line) {
     std::string source;
     if (line.event != nullptr)
@@ -125,17 +156,19 @@ std::string text_log_line(Timestamp time, const LogLine& line) {
 
 std::string json_log_line(Timestamp time, const LogLine& line) {
     static constexpr std::array<std::string_view, 4> levels{"debug", "info", "warning", "error"};
-    JsonMembers members{
-        {"time", quote_json(log_time(time))},
-        {"level", quote_json(levels[static_cast<std::size_t>(line.level)])},
-        {"message", quote_json(line.message)}};
+    detail::JsonMembers members{
+        {"time", detail::quote_json(log_time(time))},
+        {"level", detail::quote_json(levels[static_cast<std::size_t>(line.level)])},
+        {"message", detail::quote_json(line.message)}};
     if (const Event* const event = line.event) {
-        if (!event->table.empty()) members.push_back({"table", quote_json(event->table)});
+        if (!event->table.empty()) members.push_back({"table", detail::quote_json(event->table)});
         if (!event->subscription.empty())
-            members.push_back({"subscription", quote_json(event->subscription)});
+            members.push_back({"subscription", detail::quote_json(event->subscription)});
         for (auto& member : event_members(*event)) members.push_back(std::move(member));
     }
-    return printable(join_json_object(members)); // JSON allows DEL and C1 controls in strings
+    for (const auto& [name, value] : line.fields) members.push_back({name, id_json(value)});
+    return printable(
+        detail::join_json_object(members)); // JSON allows DEL and C1 controls in strings
 }
 
 } // namespace
@@ -155,6 +188,7 @@ LogLevel log_level_of(const Event& event) noexcept {
     case Event::Kind::reconnected:
     case Event::Kind::cancelled: return LogLevel::info;
     case Event::Kind::stopped: return event.count > 0 ? LogLevel::warning : LogLevel::debug;
+    case Event::Kind::settled: return event.outcome == drop() ? LogLevel::info : LogLevel::debug;
     default: return LogLevel::debug;
     }
 }
@@ -163,26 +197,8 @@ LogLine log_line_of(const Event& event) {
     return {log_level_of(event), describe_event(event), &event};
 }
 
-JsonMembers event_members(const Event& event) {
-    JsonMembers members{{"event", quote_json(to_string(event.kind))}};
-    if (event.job_id != nullptr) {
-        const auto id = rowq::to_string(*event.job_id);
-        members.push_back(
-            {"id", std::holds_alternative<std::string>(*event.job_id) ? quote_json(id) : id});
-    }
-    if (event.attempt > 0) members.push_back({"attempt", std::to_string(event.attempt)});
-    if (event.count > 0) members.push_back({"count", std::to_string(event.count)});
-    if (event.outcome) members.push_back({"outcome", quote_json(to_string(event.outcome->kind()))});
-    if (!event.text.empty()) members.push_back({"text", quote_json(event.text)});
-    const auto add_time = [&](const char* name, std::optional<std::chrono::microseconds> time) {
-        if (time)
-            members.push_back(
-                {name, fmt::format("{:.6f}", std::chrono::duration<double>(*time).count())});
-    };
-    add_time("wait_seconds", event.wait_time);
-    add_time("run_seconds", event.run_time);
-    add_time("claim_seconds", event.claim_time);
-    return members;
+std::string event_json(const Event& event) {
+    return detail::join_json_object(event_members(event));
 }
 
 std::string format_log_line(LogFormat format, Timestamp time, const LogLine& line) {
@@ -196,4 +212,4 @@ void write_log(LogFormat format, const LogLine& line) noexcept try {
     return; // a logging failure must not stop job processing
 }
 
-} // namespace rowq::detail
+} // namespace rowq

@@ -24,6 +24,12 @@ std::string log_text(const std::exception& error) {
     return on_one_line(shortened(error.what(), max_length));
 }
 
+std::string recorded_text(const std::exception& error) {
+    const auto* failure = dynamic_cast<const JobFailure*>(&error);
+    if (failure == nullptr || failure->details().empty()) return error.what();
+    return fmt::format("{}: {}", error.what(), failure->details());
+}
+
 // After an exception the handler's writes must not be committed. drop() rolls them back and does
 // the same to the job as ack().
 Outcome without_commit(const Job& job, Outcome outcome) {
@@ -275,9 +281,7 @@ Decision OutcomePolicy::after_outcome(
         reporter_.warn("the table has no due_at column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
     Decision decision{outcome, Reason::normal, queue_.due_time(outcome.delay())};
-    if (!job.failure_message.empty())
-        return with_failure(decision, job, job.attempt(), job.failure_message);
-    if (cause != nullptr) return with_failure(decision, job, job.attempt(), cause->what());
+    if (cause != nullptr) return with_failure(decision, job, job.attempt(), recorded_text(*cause));
     if (outcome != dead_letter()) return decision;
     return with_failure(
         decision, job, job.attempt(),
@@ -328,11 +332,15 @@ std::optional<Decision> OutcomePolicy::after_exception(
 Decision OutcomePolicy::after_handler_failure(
     const Job& job, const std::exception& thrown, bool interrupted) {
     if (job.cancelled()) return {.reason = Reason::cancelled};
-    std::optional<std::runtime_error> timeout;
+    const auto* failure = dynamic_cast<const JobFailure*>(&thrown);
+    std::optional<JobFailure> timeout;
     if (job.timed_out())
-        timeout.emplace(fmt::format(
-            "timed out after {} ms: {}", policies_.of(job.content).timeout.value().count(),
-            thrown.what()));
+        timeout.emplace(
+            fmt::format(
+                "timed out after {} ms: {}", policies_.of(job.content).timeout.value().count(),
+                thrown.what()),
+            failure != nullptr ? failure->outcome() : std::nullopt,
+            failure != nullptr ? failure->details() : "");
     const std::exception& error = timeout ? *timeout : thrown;
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
@@ -346,6 +354,14 @@ Decision OutcomePolicy::after_handler_failure(
 }
 
 Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& error) const {
+    const auto* failure = dynamic_cast<const JobFailure*>(&error);
+    if (const auto chosen = failure != nullptr ? failure->outcome() : std::nullopt) {
+        if (!check(job, *chosen)) return *chosen;
+        reporter_.warn(
+            "a job has failed for good, but is retried because the table cannot keep dead jobs: "
+            "describe a failed_at column or a dead status, or set a dead letter",
+            &job);
+    }
     const auto& policy = policies_.of(job.content);
     try {
         if (policy.on_failure)

@@ -1,11 +1,11 @@
 // The config file: it is either valid, or rejected with an error that names the file.
-#include "config.hpp"
 #include "fuzz.hpp"
+
+#include <rowq/config.hpp>
 
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <stdexcept>
 #include <string>
 
 namespace rowq::test {
@@ -18,21 +18,15 @@ void fuzz(std::string_view input) {
             ::pwrite(file, input.data(), input.size(), 0) == std::ssize(input),
         "the input can be written");
     try {
-        const cli::Config config = cli::read_config(path);
-        for (const auto& subscription : config.subscriptions) {
-            const auto& options = subscription.options;
+        for (const auto& one : read_config(path).subscriptions) {
+            require(!one.handler.exec || !one.handler.post, "a command excludes a URL");
             require(
-                options.exec.empty() == options.post.url.has_value(),
-                "a subscription has a command or a URL");
-            require(
-                options.workers > 0 && options.batch.value_or(1) > 0 &&
-                    options.max_attempts.value_or(1) > 0,
+                one.workers != 0U && one.batch != 0U && one.max_attempts.value_or(1) > 0,
                 "counts are positive");
-            require(
-                options.max_attempts || options.dead_letter.empty(),
-                "dead_letter comes with max_attempts");
+            for (const auto& kind : one.kinds)
+                require(one.kind(kind.name).location == kind.location, "a name has one kind");
         }
-    } catch (const std::runtime_error& error) {
+    } catch (const Error& error) {
         require(std::string_view(error.what()).starts_with(path + ":"), "the error names the file");
     }
 }

@@ -1,5 +1,7 @@
 // The text and JSON forms of log lines.
-#include "broker/log_line.hpp"
+#include "base/json_object.hpp"
+
+#include <rowq/log.hpp>
 
 #include <gtest/gtest.h>
 
@@ -10,7 +12,7 @@ namespace rowq::test { namespace {
 
 std::string logged_as(LogFormat format, const Event& event) {
     const Timestamp time{std::chrono::microseconds(1'700'000'000'123'456)};
-    return detail::format_log_line(format, time, detail::log_line_of(event));
+    return format_log_line(format, time, log_line_of(event));
 }
 
 TEST(LogLines, have_a_time_and_the_fields_of_the_event) {

@@ -58,13 +58,13 @@ def read(program, path=("rowq",)):
         [program, *path[1:], "--help"], check=True, capture_output=True, text=True).stdout
     summary, *rest = text.splitlines()
     command = Command(list(path), summary.rstrip("."))
-    lists = {"Positionals:": [], "Options:": [], "Subcommands:": []}
+    lists = {}  # the entries under each heading
     entries, notes = None, []
     for line in rest:
         if line.startswith("Usage: "):
             command.usage = line.removeprefix("Usage: ")
-        elif line in lists:
-            entries = lists[line]
+        elif re.fullmatch(r"(?!Example)[A-Z]\w*( \w+){0,3}:", line):
+            entries = lists.setdefault(line, [])
         elif not line:
             entries = None
         elif entries is not None and line.startswith(" " * COLUMN):
@@ -75,13 +75,16 @@ def read(program, path=("rowq",)):
             command.examples.append(re.sub(r"^(\S.*?  +)(?=\w)", r"\1# ", line[2:]))
         elif line not in ("Example:", "Examples:"):
             notes.append(line)
-    if not command.usage or not lists["Options:"]:
+    if not command.usage or "Options:" not in lists:
         raise ValueError(f"the help of {command.name} has an unknown layout")
     command.notes = " ".join(notes)
+    positionals = lists.pop("Positionals:", [])
+    others = [entry for group in lists.values() for entry in group]
+    options = [entry for entry in others if entry[0].startswith("-")]
     command.arguments = [
-        parse_argument(*entry) for entry in lists["Positionals:"] + lists["Options:"]
+        parse_argument(*entry) for entry in positionals + options
         if len(path) == 1 or not entry[0].startswith("-h,")]
-    command.subcommands = [read(program, (*path, name)) for name, _ in lists["Subcommands:"]]
+    command.subcommands = [read(program, (*path, name)) for name, _ in others if name[0] != "-"]
     return command
 
 

@@ -64,9 +64,6 @@ public:
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }
 
     Content content;
-    // If a handler sets this and the job is retried or dies, it is recorded in the row instead of
-    // the exception's message. It is not logged.
-    std::string failure_message;
 };
 
 // Thrown when a payload or row cannot be converted to the handler's parameter type.
@@ -86,12 +83,5 @@ template <class Decode>
         throw Undecodable("the codec threw something that is not a std::exception");
     }
 }
-
-// Thrown when a handler cannot start for a reason unrelated to the job. The job is released without
-// spending an attempt, and the subscription pauses.
-class ROWQ_API HandlerNotStarted : public std::runtime_error {
-public:
-    using std::runtime_error::runtime_error;
-};
 
 } // namespace rowq::detail

@@ -1,6 +1,6 @@
 #include "admin_json.hpp"
 
-#include "base/value_conversions.hpp"
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -11,7 +11,7 @@ namespace {
 
 using nlohmann::json;
 
-void put_count(json& object, const char* name, const Count& count) {
+void put_count(json& object, const std::string& name, const Count& count) {
     object[name] = count.value;
     if (count.accuracy == Count::Accuracy::exact) return;
     object["accuracy"][name] =
@@ -68,6 +68,7 @@ json AdminJson::column(const Value& value) const {
 json AdminJson::of(const JobInfo& job) const {
     json object{{"id", nullptr}, {"queue", job.queue}, {"state", to_string(job.state)}};
     if (job.id) object["id"] = id(*job.id);
+    put_text(object, "kind", job.kind);
     if (job.attempt) object["attempt"] = *job.attempt;
     if (job.due_at) object["due_at"] = time_text(*job.due_at);
     if (job.worker) object["worker"] = *job.worker;
@@ -110,6 +111,7 @@ json AdminJson::of(const WorkerInfo& worker) const {
         json entry{{"queue", one.queue},     {"all_queues", one.all_queues},
                    {"workers", one.workers}, {"busy", one.busy},
                    {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
+        if (!one.kinds.empty()) entry["kinds"] = one.kinds;
         if (one.fair) entry["fair"] = true;
         put_text(entry, "error", one.error);
         put_text(entry, "worker_pool", one.worker_pool);
@@ -144,11 +146,17 @@ json AdminJson::of(const Explanation& explanation) const {
 
 json AdminJson::of(const QueueStats& queue, Timestamp now) {
     json object{{"queue", queue.queue}, {"paused", queue.paused}};
-    put_count(object, "due", queue.due);
-    put_count(object, "delayed", queue.delayed);
-    if (queue.running) put_count(object, "running", *queue.running);
-    put_count(object, "done", queue.done);
-    put_count(object, "dead", queue.dead);
+    for (const JobState state : counted_states) {
+        if (const auto count = queue.count(state))
+            put_count(object, std::string(to_string(state)), *count);
+    }
+    for (const auto& kind : queue.kinds) {
+        json entry{{"kind", kind.kind}};
+        for (const auto& [state, count] : kind.jobs)
+            put_count(entry, std::string(to_string(state)), count);
+        if (kind.oldest_due) entry["oldest_due_seconds"] = in_seconds(now - *kind.oldest_due);
+        object["kinds"].push_back(std::move(entry));
+    }
     if (queue.oldest_due) object["oldest_due_seconds"] = in_seconds(now - *queue.oldest_due);
     if (queue.workers) object["workers"] = *queue.workers;
     return object;
@@ -163,6 +171,7 @@ json AdminJson::of(const ScheduleInfo& info) {
         {"missed", to_string(schedule.missed)},
         {"overlap", to_string(schedule.overlap)},
         {"paused", info.paused()}};
+    put_text(object, "kind", schedule.kind);
     put_text(object, "cron", schedule.cron);
     if (!schedule.cron.empty()) object["time_zone"] = schedule.time_zone;
     if (schedule.every) object["every_seconds"] = in_seconds(*schedule.every);
@@ -180,12 +189,9 @@ json AdminJson::of(const ScheduleInfo& info) {
 }
 
 json AdminJson::of(const Activity& activity) {
-    json object{
-        {"minute", time_text(activity.minute)},
-        {"started", activity.started},
-        {"succeeded", activity.succeeded},
-        {"retried", activity.retried},
-        {"dead", activity.dead}};
+    json object{{"minute", time_text(activity.minute)}, {"started", activity.started},
+                {"succeeded", activity.succeeded},      {"dropped", activity.dropped},
+                {"retried", activity.retried},          {"dead", activity.dead}};
     if (activity.mean_wait) object["mean_wait_seconds"] = in_seconds(*activity.mean_wait);
     if (activity.max_wait) object["max_wait_seconds"] = in_seconds(*activity.max_wait);
     return object;
@@ -199,6 +205,8 @@ json AdminJson::of(const TableInfo& table) {
         {"claim", table.claim},
         {"now", time_text(table.now)},
         {"has_queues", table.has_queues},
+        {"has_kinds", table.has_kinds},
+        {"has_unique_keys", table.has_unique_keys},
         {"has_due_times", table.has_due_times},
         {"has_dead_state", table.has_dead_state},
         {"keeps_done_jobs", table.keeps_done_jobs},

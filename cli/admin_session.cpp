@@ -7,6 +7,6 @@ namespace rowq::cli {
 
 AdminSession::AdminSession(const GlobalOptions& globals, const AdminOptions& options)
     : broker(without_file_creation(globals.db), broker_options(globals)),
-      admin(broker, detail::Access::make<Table<void>>(describe(globals)), options) {}
+      admin(broker, describe(globals), options) {}
 
 } // namespace rowq::cli

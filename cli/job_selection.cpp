@@ -18,15 +18,17 @@ std::string reject_empty_text(const std::string& text) {
 } // namespace
 
 void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>& states) {
-    if (!states.empty())
-        command.add_option("--state", state, "Only jobs in this state")
-            ->check(CLI::IsMember(states));
+
+    command.add_option("--state", state, "Only jobs in this state")->check(CLI::IsMember(states));
     command.add_option("--queue", queue, "Only jobs in this queue. Default: all queues")
         ->check(reject_empty_text);
+    command.add_option("--kind", kind, "Only jobs of this kind")->check(reject_empty_text);
     command.add_option("--error", error, "Only jobs whose last error is exactly this text")
         ->check(reject_empty_text);
     command.add_option("--search", search, "Only jobs with this text in the payload or last error")
         ->check(reject_empty_text);
+    for (const char* name : {"--state", "--queue", "--kind", "--error", "--search"})
+        command.get_option(name)->group("Filters");
 }
 
 CLI::Option* JobSelection::add_dead_letter(CLI::App& command) {
@@ -41,13 +43,13 @@ void JobSelection::add_ids(CLI::App& command) {
     auto* named = command.add_option("ids", ids, "The ids of the jobs");
     auto* every = command.add_flag("--all", all, "All jobs that the command applies to");
     named->excludes(every);
-    for (const char* name : {"--state", "--queue", "--error", "--search", "--limit"}) {
+    for (const char* name : {"--state", "--queue", "--kind", "--error", "--search", "--limit"}) {
         if (auto* option = command.get_option_no_throw(name)) named->excludes(option);
     }
 }
 
 void JobSelection::require_any() const {
-    if (ids.empty() && state.empty() && !queue && !error && !search && !all)
+    if (ids.empty() && state.empty() && !queue && !kind && !error && !search && !all)
         throw UsageError("no jobs are selected: give ids, a filter such as --queue, or --all");
 }
 
@@ -61,7 +63,7 @@ std::vector<Id> JobSelection::distinct_ids() const {
 }
 
 JobFilter JobSelection::filter() const {
-    return {parse_job_state(state), queue, distinct_ids(), error, search};
+    return {parse_job_state(state), queue, distinct_ids(), error, search, kind};
 }
 
 void blame_arguments(const std::function<void()>& command) try {

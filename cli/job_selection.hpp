@@ -11,12 +11,13 @@ struct JobSelection {
     std::vector<std::string> ids;
     std::string state;
     std::optional<std::string> queue;
+    std::optional<std::string> kind;
     std::optional<std::string> error;
     std::optional<std::string> search;
     std::string dead_letter;
     bool all = false;
 
-    // Adds --queue, --error and --search, and --state if there are `states` to choose from.
+    // Adds --queue, --kind, --error, --search, and --state with a choice of `states`.
     void add_filters(CLI::App& command, const std::vector<std::string>& states);
     CLI::Option* add_dead_letter(CLI::App& command);
     // Adds the positional ids and --all, which exclude each other, the filters and --limit. Call

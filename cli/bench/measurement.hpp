@@ -1,10 +1,9 @@
 // Measures one claim strategy on an empty table.
 #pragma once
 
+#include "bench/bench_table.hpp"
 #include "bench/progress.hpp"
 #include "bench/statistics.hpp"
-
-#include <rowq/bench_table.hpp>
 
 #include <chrono>
 #include <optional>

@@ -1,12 +1,10 @@
 // rowq bench: measures the claim strategies in temporary tables.
+#include "bench/bench_table.hpp"
 #include "bench/interrupt.hpp"
 #include "bench/measurement.hpp"
 #include "bench/payloads.hpp"
 #include "bench/report.hpp"
 #include "commands/setup_options.hpp"
-#include "control/registration.hpp"
-
-#include <rowq/bench_table.hpp>
 
 #include <fmt/format.h>
 
@@ -40,7 +38,7 @@ bench::Result measure_in_new_table(
     const GlobalOptions& globals, const BenchCommand& command, const BrokerOptions& options,
     const std::string& claim, bench::Progress& progress) {
     bench::throw_if_interrupted();
-    BenchTable table(globals.db, detail::control::parse_claim(claim).value(), options);
+    BenchTable table(globals.db, claim_named(claim), options);
     bench::Result result;
     try {
         result = bench::Measurement(table, claim, command.settings, options, progress).run();

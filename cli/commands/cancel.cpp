@@ -27,8 +27,7 @@ CancelResult predict_cancel(const CancelCommand& command, const Admin& admin, co
     const auto found = admin.find(id);
     if (!found) return CancelResult::not_found;
     if (command.deletes) return CancelResult::deleted;
-    if (found->job.state == JobState::done || found->job.state == JobState::dead)
-        return CancelResult::finished;
+    if (is_finished(found->job.state)) return CancelResult::finished;
     const auto table = admin.info();
     return table.has_dead_state || table.keeps_done_jobs ? CancelResult::cancelled
                                                          : CancelResult::deleted;
@@ -109,7 +108,7 @@ void add_cancel(CLI::App& app, const GlobalOptions& globals) {
         "cancel", "End jobs without running them again; given ids, stops running jobs too");
     cancel->footer(
         "Example:\n  rowq cancel 17\n  rowq cancel --queue emails --search acme --dry-run");
-    add_cancel_options(*cancel, globals, false, {"due", "delayed"});
+    add_cancel_options(*cancel, globals, false, {"due", "deferred", "scheduled", "retrying"});
 }
 
 void add_delete(CLI::App& app, const GlobalOptions& globals) {
@@ -117,7 +116,9 @@ void add_delete(CLI::App& app, const GlobalOptions& globals) {
         app.add_subcommand("delete", "Delete jobs in any state; given ids, stops running jobs too");
     remove->footer(
         "Example:\n  rowq delete 17\n  rowq delete --state dead --queue emails --dry-run");
-    add_cancel_options(*remove, globals, true, {"due", "delayed", "done", "dead", "other"});
+    add_cancel_options(
+        *remove, globals, true,
+        {"due", "deferred", "scheduled", "retrying", "done", "dead", "cancelled", "other"});
 }
 
 } // namespace rowq::cli

@@ -10,6 +10,12 @@
 
 namespace rowq::cli {
 
+// Lists these options under a heading of their own in --help.
+inline void group_options(
+    CLI::App& command, const char* heading, std::initializer_list<const char*> names) {
+    for (const char* name : names) command.get_option(name)->group(heading);
+}
+
 void add_init(CLI::App& app, const GlobalOptions& globals);
 void add_migrate(CLI::App& app, const GlobalOptions& globals);
 void add_register(CLI::App& app, const GlobalOptions& globals);
@@ -29,6 +35,7 @@ void add_ls(CLI::App& app, const GlobalOptions& globals);
 void add_show(CLI::App& app, const GlobalOptions& globals);
 void add_stats(CLI::App& app, const GlobalOptions& globals);
 void add_retry(CLI::App& app, const GlobalOptions& globals);
+void add_move(CLI::App& app, const GlobalOptions& globals);
 void add_cancel(CLI::App& app, const GlobalOptions& globals);
 void add_delete(CLI::App& app, const GlobalOptions& globals);
 void add_redrive(CLI::App& app, const GlobalOptions& globals);

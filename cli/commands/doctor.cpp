@@ -1,12 +1,10 @@
 // rowq doctor: checks a table and its database for known causes of trouble.
-#include "admin/doctor/doctor.hpp"
-
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
 #include "config.hpp"
-#include "db/sqlite/url.hpp"
 
+#include <rowq/database.hpp>
 #include <rowq/error.hpp>
 #include <rowq/table.hpp>
 #include <rowq/text.hpp>
@@ -44,23 +42,18 @@ std::vector<std::string> split_at(const std::string& text, char separator) {
 // Leaves an SQLite file as it is. A writable connection would switch it to WAL, and a read-only one
 // would leave the -wal and -shm files of a WAL database behind. Also shortens the wait for a lock.
 std::string url_for_doctor(std::string url) {
-#if ROWQ_WITH_SQLITE
-    if (!url.starts_with("sqlite:")) return url;
-    const auto parsed = detail::db::parse_sqlite_url(url);
-    if (parsed.in_memory()) return url;
+    const auto parsed = database_info(url);
+    if (parsed.file.empty()) return url;
     constexpr std::streamoff write_version = 18; // in the file header; 2 means WAL
-    const bool writable = std::ifstream(parsed.path).seekg(write_version).get() == 2 &&
-                          parsed.mode != detail::db::SqliteMode::read_only &&
-                          ::access(parsed.path.c_str(), W_OK) == 0;
+    const bool writable = std::ifstream(parsed.file).seekg(write_version).get() == 2 &&
+                          !parsed.read_only && ::access(parsed.file.c_str(), W_OK) == 0;
     const auto query = std::min(url.find('?'), url.size());
     auto options = split_at(url.substr(std::min(query + 1, url.size())), '&');
     std::erase_if(options, [](const std::string& option) {
         return option.empty() || option.starts_with("mode=") || option.starts_with("busy_timeout=");
     });
     options.insert(options.end(), {writable ? "mode=rw" : "mode=ro", "busy_timeout=1000"});
-    url = fmt::format("{}?{}", url.substr(0, query), fmt::join(options, "&"));
-#endif
-    return url;
+    return fmt::format("{}?{}", url.substr(0, query), fmt::join(options, "&"));
 }
 
 // The selected table, or with --config and no --table, every table that the file mentions.
@@ -96,7 +89,13 @@ AdminOptions admin_options(const GlobalOptions& globals, const DoctorCommand& co
 // without a layout, unless the table merely has an unknown one.
 DoctorReport examine_undescribed(const GlobalOptions& globals, const Error& error) {
     if (error.code() == ErrorCode::connect)
-        return {{detail::admin::unreachable_database(error)}, {"connection"}};
+        return {
+            {{"unreachable",
+              Severity::error,
+              "the database cannot be used, so no other check has run",
+              {{"error", error.what()}},
+              "check the connection URL, the password and that the database is running"}},
+            {"connection"}};
     Broker broker(globals.db, broker_options(globals));
     auto report = Admin(broker, rowq::table(globals.table).id("id")).doctor();
     const auto explains = [](const Finding& finding) {

@@ -40,6 +40,7 @@ void print_explanation(const std::string& id, const Explanation& explanation) {
     if (const auto& job = explanation.job) {
         heading += fmt::format(": {}", to_string(job->state));
         if (!job->queue.empty()) heading += ", queue " + job->queue;
+        if (!job->kind.empty()) heading += ", kind " + job->kind;
         if (job->attempt) heading += fmt::format(", attempt {}", *job->attempt);
     }
     print_explanation_line(heading);

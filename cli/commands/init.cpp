@@ -1,14 +1,12 @@
 // rowq init: creates and registers the standard table, or prints the SQL that does.
-#include "admin/init.hpp"
-
 #include "commands/setup_options.hpp"
-#include "sql/create_table.hpp"
 
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <memory>
 
 namespace rowq::cli {
@@ -18,50 +16,65 @@ namespace {
 struct InitCommand {
     ClaimOptions claim;
     DdlOptions ddl;
-    bool trigger = false;
-    bool keep_done = false;
-    bool partition_key = false;
-    bool distributed = false;
-    bool unique_keys = false;
+    std::vector<std::string> features;
 };
 
-detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
+struct InitWarnings final : Observer {
+    void on(const Event& event) noexcept override {
+        if (event.kind == Event::Kind::warning)
+            print_error(fmt::format("rowq: warning: {}\n", on_one_line(std::string(event.text))));
+    }
+};
+
+StandardTableOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
+    const auto with = [&](std::string_view feature) {
+        return std::ranges::count(command.features, feature) > 0;
+    };
     auto options = command.claim.for_table(globals.table);
-    options.notify_trigger = command.trigger;
-    options.keep_done = command.keep_done;
-    options.partition_key = command.partition_key;
-    options.unique_keys = command.unique_keys;
-    options.bucket = options.distributed = command.distributed;
-    if (command.distributed && options.strategy != ClaimStrategy::lease)
-        throw UsageError("--distributed needs the lease strategy: leave --claim and --key out");
+    options.trigger = with("trigger");
+    options.keep_done = with("done-jobs");
+    options.partition_key = with("partition-key");
+    options.unique_keys = with("unique-keys");
+    options.distributed = with("distributed");
+    if (options.distributed && options.claim != ClaimStrategy::lease)
+        throw UsageError(
+            "--with distributed needs the lease strategy: leave --claim and --key out");
+    if (options.distributed &&
+        (options.trigger || options.unique_keys || options.order != Ordering::key_local))
+        throw UsageError("--with distributed excludes --order, trigger and unique-keys");
+    if (database_info(globals.db).driver == DatabaseInfo::Driver::postgres) return options;
+    if (options.trigger)
+        throw UsageError(
+            "--with trigger needs PostgreSQL's NOTIFY: leave it out, and workers find new jobs by polling");
+    if (options.distributed)
+        throw UsageError("--with distributed needs PostgreSQL with Citus: leave it out");
     return options;
+}
+
+void report_init(const GlobalOptions& globals, const std::vector<std::string>& upgrades) {
+    if (globals.json) {
+        nlohmann::json object{{"table", globals.table}, {"database", database_name(globals)}};
+        if (!upgrades.empty()) object["upgrade_sql"] = upgrades;
+        return print_json(object);
+    }
+    if (globals.quiet) return;
+    print_line(fmt::format("{} is ready in {}", globals.table, database_name(globals)));
+    if (upgrades.empty()) return;
+    print_line("The table works as it is. To use job kinds, add their column:");
+    print_ddl(globals, upgrades);
 }
 
 void run(const GlobalOptions& globals, const InitCommand& command) {
     if (!globals.config.empty())
         throw UsageError("init creates the standard table and takes no --config");
     const auto options = init_options(globals, command);
-    const auto database = command.ddl.open(globals);
-    const auto& dialect = detail::sql::dialect_for(database->kind());
-    if (command.trigger && !dialect.notify())
-        throw UsageError(fmt::format(
-            "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
-            dialect.name()));
-    if (command.distributed && database->kind() != detail::db::Kind::postgres)
-        throw UsageError(fmt::format(
-            "--distributed needs PostgreSQL with Citus, not {}: leave it out", dialect.name()));
+    auto broker = command.ddl.open(globals, std::make_shared<InitWarnings>());
     if (command.ddl.print) {
-        print_ddl(globals, detail::admin::init_sql(*database, options));
+        const auto sql = standard_table_sql(broker, options);
+        for (const auto* part : {&sql.control_tables, &sql.table, &sql.registration})
+            print_ddl(globals, *part);
     } else {
-        const bool is_new = detail::admin::init(*database, options, command.ddl.lock_timeout);
-        const auto result =
-            detail::admin::finish_init(*database, options, is_new, command.ddl.lock_timeout);
-        if (!result.warning.empty())
-            print_error(fmt::format("rowq: warning: {}\n", on_one_line(result.warning)));
-        if (globals.json)
-            print_json({{"table", options.table}, {"database", database_name(globals)}});
-        else if (!globals.quiet)
-            print_line(fmt::format("{} is ready in {}", options.table, database_name(globals)));
+        report_init(globals, init_standard_table(broker, options, command.ddl.lock_timeout));
     }
     flush_output();
 }
@@ -73,24 +86,20 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
     auto* init =
         app.add_subcommand("init", "Create and register the standard table; safe to repeat");
     init->footer(
-        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --claim row-lock --print");
+        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --with done-jobs,unique-keys --print");
     command->claim.add_to(*init, "Claim strategy. Default: lease");
-    init->add_flag(
-        "--trigger", command->trigger,
-        "PostgreSQL: add a trigger that wakes workers when any program inserts a job");
-    init->add_flag(
-        "--keep-done", command->keep_done, "Keep finished jobs until rowq purge deletes them");
-    init->add_flag(
-        "--partition-key", command->partition_key,
-        "Add an indexed partition_key column, which names each job's tenant");
-    init->add_flag(
-            "--distributed", command->distributed,
-            "Citus: spread each queue over the data nodes by a bucket column")
-        ->excludes("--order", "--trigger");
-    init->add_flag(
-            "--unique-keys", command->unique_keys,
-            "Add the columns and the index for unique jobs, also to an existing table")
-        ->excludes("--distributed");
+    init->add_option(
+            "--with", command->features,
+            "Optional features, separated by commas.\n"
+            "done-jobs: keep finished jobs until they are purged.\n"
+            "partition-key: an indexed column that names each job's tenant.\n"
+            "unique-keys: unique jobs; can be added to an existing table.\n"
+            "trigger: on PostgreSQL, wake workers when any program inserts a job.\n"
+            "distributed: on Citus, spread each queue over the data nodes")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->check(
+            CLI::IsMember({"done-jobs", "partition-key", "unique-keys", "trigger", "distributed"}));
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

@@ -2,10 +2,10 @@
 #include "commands/limit.hpp"
 
 #include "admin_session.hpp"
-#include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
 #include "config.hpp"
 #include "limit_text.hpp"
+#include "parsing.hpp"
 
 #include <rowq/text.hpp>
 
@@ -81,7 +81,7 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
 
 std::optional<std::int64_t> parse_concurrency(const std::string& text) {
     if (text == "off") return std::nullopt;
-    const auto number = detail::parse_number<std::int64_t>(text);
+    const auto number = parse_number<std::int64_t>(text);
     if (number && *number >= 1 && *number <= max_limit) return number;
     throw UsageError(fmt::format(
         "--concurrency must be off or a number from 1 to {}; to start no jobs, use \"rowq pause\"",
@@ -113,9 +113,9 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
         admin.set_limit(limit);
         text = fmt::format("limited {} to {}", subject, limit_values(limit));
     } else {
-        const bool removed = admin.remove_limit(limit.queue, limit.per_key);
-        object["removed"] = removed;
-        text = (removed ? "removed the limit of " : "there is no limit for ") + subject;
+        const bool deleted = admin.remove_limit(limit.queue, limit.per_key);
+        object["deleted"] = deleted;
+        text = (deleted ? "deleted the limit of " : "there is no limit for ") + subject;
     }
     if (globals.json)
         print_json(object);
@@ -142,7 +142,7 @@ void declare_configured_limits(const GlobalOptions& globals, Broker& broker) {
         const auto description = describe(of_table);
         Limit limit = entry.limit;
         limit.queue = resolve_queue(description, entry.queue);
-        Admin(broker, detail::Access::make<Table<void>>(description)).declare_limit(limit);
+        Admin(broker, description).declare_limit(limit);
     }
 }
 
@@ -166,7 +166,7 @@ void add_limit(CLI::App& app, const GlobalOptions& globals) {
             "--burst", command->burst,
             "How many jobs may start at once after a quiet time. Default: 0.1 s of the rate")
         ->check(CLI::Range(1, static_cast<int>(max_limit)));
-    limit->add_flag("--remove", command->remove, "Remove the limit")
+    limit->add_flag("--remove", command->remove, "Delete the limit")
         ->excludes("--concurrency", "--rate", "--burst");
     limit->callback([&globals, command] { run_limit(globals, *command); });
 }

@@ -29,6 +29,7 @@ struct LsCommand {
 void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp now) {
     const bool workers =
         std::ranges::any_of(jobs, [](const auto& job) { return job.worker.has_value(); });
+    const bool kinds = std::ranges::any_of(jobs, [](const auto& job) { return !job.kind.empty(); });
     const bool errors =
         std::ranges::any_of(jobs, [](const auto& job) { return job.last_error.has_value(); });
     std::vector<std::vector<std::string>> cells;
@@ -37,12 +38,17 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
             {job.id ? to_string(*job.id) : "?", job.queue, std::string(to_string(job.state)),
              job.attempt ? std::to_string(*job.attempt) : "-",
              job.due_at ? format_relative_time(*job.due_at - now) : "-"});
+        if (kinds)
+            cells.back().insert(
+                cells.back().begin() + 2,
+                job.kind.empty() ? "-" : shortened(job.kind, max_preview));
         if (workers) cells.back().push_back(job.worker.value_or("-"));
         if (errors) cells.back().push_back(shortened(job.last_error.value_or("-"), max_preview));
         if (payloads)
             cells.back().push_back(job.payload.value_or("") + (job.payload_truncated ? "..." : ""));
     }
     std::vector<std::string> head{"ID", "QUEUE", "STATE", "ATTEMPT", "DUE"};
+    if (kinds) head.insert(head.begin() + 2, "KIND");
     if (workers) head.emplace_back("WORKER");
     if (errors) head.emplace_back("LAST ERROR");
     if (payloads) head.emplace_back("PAYLOAD");
@@ -98,8 +104,10 @@ void add_ls(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<LsCommand>();
     auto* ls = app.add_subcommand("ls", "List jobs with state, attempt, due time and last error");
     ls->footer(
-        "Example:\n  rowq ls --state delayed --limit 50\n  rowq ls --state dead --search timeout");
-    command->jobs.add_filters(*ls, {"due", "delayed", "running", "done", "dead", "other"});
+        "Example:\n  rowq ls --state retrying --limit 50\n  rowq ls --state dead --search timeout");
+    command->jobs.add_filters(
+        *ls, {"due", "deferred", "scheduled", "retrying", "running", "done", "dead", "cancelled",
+              "other"});
     command->jobs.add_dead_letter(*ls)->excludes("--queue");
     ls->add_option("--limit", command->limit, "Maximum number of jobs. Default: 20")
         ->check(CLI::Range(1, 1'000'000'000));

@@ -1,6 +1,5 @@
 // rowq migrate: creates or upgrades the control tables, or prints their DDL.
 #include "commands/setup_options.hpp"
-#include "control/schema.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -29,12 +28,12 @@ void report_migration(
 }
 
 void run_migrate(const GlobalOptions& globals, const DdlOptions& options) {
-    const auto database = options.open(globals);
-    detail::control::Schema schema(*database, globals.table, options.lock_timeout);
+    auto broker = options.open(globals);
+    const MigrateOptions migration{globals.table, options.lock_timeout};
     if (options.print)
-        print_ddl(globals, detail::control::migration_sql(schema));
+        print_ddl(globals, migration_sql(broker, migration));
     else
-        report_migration(globals, database_name(globals), detail::control::migrate(schema));
+        report_migration(globals, database_name(globals), migrate(broker, migration));
     flush_output();
 }
 

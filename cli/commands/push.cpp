@@ -1,13 +1,13 @@
 // rowq push: enqueues jobs from an argument or standard input.
 #include "assignment.hpp"
-#include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
-#include "commands/push_target.hpp"
-#include "db/database.hpp"
+#include "job_selection.hpp"
 #include "line_spool.hpp"
-#include "publish/column_values.hpp"
 
-#include <rowq/publisher.hpp>
+#include <rowq/broker.hpp>
+#include <rowq/database.hpp>
+#include <rowq/text.hpp>
+#include <rowq/text_publisher.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -33,8 +33,8 @@ struct PushCommand {
     std::vector<std::string> headers;
     std::vector<std::string> columns;
     std::optional<std::string> partition_key;
-    std::optional<std::string> traceparent;
-    std::string tracestate;
+    std::optional<std::string> kind;
+    std::optional<std::string> at;
     std::string payload = "-";
     bool has_payload_argument = false;
     bool null_payload = false;
@@ -44,17 +44,6 @@ struct PushCommand {
     std::string on_conflict;
     std::string unique_window;
 };
-
-// Stores invalid UTF-8 or content with NUL bytes as binary. As text, other readers might truncate
-// it.
-std::vector<Value> encode_payload(std::string content) {
-    std::vector<Value> row;
-    if (is_utf8(content) && content.find('\0') == std::string::npos)
-        row.emplace_back(std::move(content));
-    else
-        row.emplace_back(DefaultCodec<Bytes>{}.decode(std::move(content)));
-    return row;
-}
 
 // Throws if reading standard input failed, so that truncated input is never pushed as a job.
 void check_standard_input() {
@@ -133,18 +122,34 @@ std::vector<std::string> keys_of_lines(LineSpool& lines) {
     return keys;
 }
 
-// Anything on the command line takes precedence over the environment.
+// A header takes precedence over the environment.
 TraceContext push_trace(const PushCommand& command) {
-    if (command.traceparent) return {*command.traceparent, command.tracestate};
     const bool has_header = std::ranges::any_of(
         command.headers, [](const auto& header) { return header.starts_with("traceparent="); });
     return has_header ? TraceContext() : TraceContext::from_environment();
+}
+
+// Requires an offset, because either guess, UTC or local time, could run the job hours early.
+Timestamp parse_due_time(const std::string& given) {
+    constexpr auto minutes_end = std::string_view("2026-11-30T15:04").size();
+    auto text = given;
+    if (auto offset = text.find_first_of("Z+-", minutes_end); offset != std::string::npos) {
+        if (text[offset - 1] == ' ') text.erase(--offset, 1);
+        if (offset == minutes_end) text.insert(offset, ":00");
+        if (const auto time = parse_timestamp(text)) return *time;
+    }
+    throw UsageError(fmt::format(
+        "--at: \"{}\" is not a time with a UTC offset; write 2030-01-31T09:00Z or 2030-01-31T09:00:00+01:00",
+        given));
 }
 
 PushOptions push_options(const PushCommand& command) {
     PushOptions options;
     options.trace = push_trace(command);
     options.priority = command.priority;
+    if (command.kind == "") throw UsageError("--kind: the value is empty");
+    options.kind = command.kind;
+    if (command.at) options.due_at = parse_due_time(*command.at);
     if (!command.delay.empty()) options.delay = parse_duration("--delay", command.delay);
     for (const auto& column : command.columns) {
         const auto [name, value] = split_assignment("--column", column);
@@ -165,21 +170,19 @@ PushOptions push_options(const PushCommand& command) {
     }
 }
 
-void set_partition_key(
-    PushOptions& options, const detail::TableSpec& table, const std::string& key) {
-    if (!table.keyed())
+void set_partition_key(PushOptions& options, const AnyTable& table, const std::string& key) {
+    if (!table.has(Role::partition_key))
         throw UsageError("--partition-key: the table's description has no partition_key column");
-    if (!options.columns.emplace(table.column(detail::Role::partition_key), key).second)
+    if (!options.columns.emplace(table.column(Role::partition_key), key).second)
         throw UsageError("--partition-key and --column name the same column: use only one");
 }
 
 // If the queue column is also a header column, its header can take the place of --queue.
-std::string push_queue(
-    const PushCommand& command, const detail::TableSpec& table, std::string queue) {
+std::string push_queue(const PushCommand& command, const AnyTable& table, std::string queue) {
     if (command.queue || command.route) return queue;
     for (const auto& header : command.headers) {
         const auto [name, value] = split_assignment("--header", header);
-        if (name == table.filter_column() && table.is_header_column(name)) queue = value;
+        if (name == table.column(Role::queue) && table.is_header_column(name)) queue = value;
     }
     return queue;
 }
@@ -192,20 +195,6 @@ std::string single_job(const PushCommand& command, bool is_row) {
         !command.columns.empty() || !command.headers.empty() || command.partition_key;
     const auto row = has_values && !command.has_payload_argument ? "" : single_payload(command);
     return row.empty() ? "{}" : row;
-}
-
-// Called only after the insert has failed, because a trigger might have filled the columns.
-void report_missing_columns(
-    const detail::TableSpec& table, const std::vector<std::string>& missing) {
-    if (missing.empty()) return;
-    const bool lacks_id = std::ranges::count(missing, table.column(detail::Role::id)) > 0;
-    throw Error(
-        ErrorCode::publish,
-        fmt::format(
-            "nothing was pushed, because NOT NULL columns have no value: add --column {}=VALUE{}",
-            fmt::join(missing, "=VALUE --column "),
-            lacks_id ? "; for random ids, describe the id with format = \"uuid\"" : ""))
-        .at(table.name(), "");
 }
 
 void print_pushed_ids(LineSpool& ids) try {
@@ -221,8 +210,8 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     auto options = push_options(command);
     auto unique = unique_options(command);
     const auto route = resolve_route(globals, command.route, command.queue);
-    const detail::TableSpec table(detail::Access::description(route.table));
-    const bool is_row = !table.has(detail::Role::payload);
+    const AnyTable& table = route.table;
+    const bool is_row = !table.has(Role::payload);
     if (command.partition_key) set_partition_key(options, table, *command.partition_key);
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
     const auto single = single_job(command, is_row);
@@ -230,43 +219,32 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     const auto keys = command.unique_lines ? keys_of_lines(lines)
                       : command.unique     ? std::vector(count, *command.unique)
                                            : std::vector<std::string>();
-    const auto job = [&](std::size_t row) {
+    const auto job = [&](std::size_t row) -> std::optional<std::string> {
+        if (command.null_payload) return std::nullopt;
         if (command.unique_lines) return lines.line(row).substr(keys[row].size() + 1);
         return command.lines ? lines.line(row) : std::string(single);
     };
 
     Broker broker(without_file_creation(globals.db), broker_options(globals).clock(database_clock));
-    const std::shared_ptr database(detail::database_of(broker));
-    if (command.lines) database->shrink_cache();
-    PushTarget target(*database, detail::Access::description(route.table));
-    for (auto& [name, value] : options.columns) value = target.convert(name, value);
-    if (is_row && count > 0) target.bind_members(job(0));
-    detail::PublisherCore publisher(
-        broker, target.description(), push_queue(command, table, route.queue), is_row);
-    const auto encode = [&](std::size_t row) {
-        if (is_row) return target.members_of(job(row), row);
-        return command.null_payload ? detail::single_value(Null{}) : encode_payload(job(row));
-    };
+    // SQLite would otherwise fill its large page cache with the new rows.
+    if (count > 1 && globals.db.starts_with("sqlite:"))
+        run_sql(broker, "PRAGMA cache_size = -2048");
+    const TextPublisher publisher(broker, table, push_queue(command, table, route.queue));
     LineSpool output; // printed only after the commit
     const bool prints = globals.json || !globals.quiet;
-    try {
+    blame_arguments([&] {
         if (unique) {
             unique->push = options;
-            for (const auto& result : publisher.push_unique({}, keys, encode, *unique)) {
+            for (const auto& result : publisher.push_unique(keys, job, *unique)) {
                 if (prints) output.append(result_line(globals, result));
             }
         } else {
-            publisher.push({}, count, encode, options, [&](std::size_t row, const Id& id) {
+            publisher.push(count, job, options, [&](std::size_t row, const Id& id) {
                 if (row == 0) output = LineSpool();
                 if (prints) output.append(id_line(globals, id));
             });
         }
-    } catch (const Error& error) {
-        if (detail::is_missing_value(error))
-            report_missing_columns(
-                table, target.missing_columns(publisher.insert_statement(options).columns));
-        throw;
-    }
+    });
     print_pushed_ids(output);
 }
 
@@ -282,6 +260,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
         "The job's payload, or a JSON object of columns if the table has no payload column; "
         "omit it or pass - to read standard input");
     auto* queue = push->add_option("--queue", command->queue, "Queue name. Default: default");
+    push->add_option("--kind", command->kind, "The kind of job, which selects its handler");
     push->add_option(
             "--route", command->route, "A route name from --config, instead of --table and --queue")
         ->excludes(queue);
@@ -296,6 +275,8 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
                     : "");
         });
     push->add_option("--delay", command->delay, "Time until the job is due: 500ms, 30s, 5m, 2h");
+    push->add_option("--at", command->at, "When the job is due, such as 2030-01-31T09:00+01:00")
+        ->excludes("--delay");
     push->add_option(
             "--header", command->headers,
             "NAME=VALUE, may be repeated; workers get them as JSON in ROWQ_HEADERS")
@@ -306,12 +287,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_option(
         "--partition-key", command->partition_key,
         "Jobs with equal keys run one at a time, in order");
-    auto* traceparent = push->add_option(
-        "--traceparent", command->traceparent,
-        "The W3C trace context for the job; '' for none. Default: $TRACEPARENT and $TRACESTATE");
-    push->add_option(
-            "--tracestate", command->tracestate, "Vendor data that goes with --traceparent")
-        ->needs(traceparent);
+
     auto* lines = push->add_flag(
         "--lines", command->lines, "Enqueue one job per line of standard input, atomically");
     push->add_flag("--null-payload", command->null_payload, "Enqueue a job whose payload is NULL")
@@ -331,6 +307,10 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_option(
         "--unique-window", command->unique_window,
         "Keep the key taken for this long, even after its job has finished");
+    group_options(*push, "Timing and order", {"--delay", "--at", "--priority", "--partition-key"});
+    group_options(*push, "Other columns", {"--header", "--column", "--null-payload"});
+    group_options(
+        *push, "Unique jobs", {"--unique", "--unique-lines", "--on-conflict", "--unique-window"});
     push->callback([&globals, command, payload] {
         command->lines |= command->unique_lines;
         command->has_payload_argument = payload->count() > 0;

@@ -18,16 +18,16 @@ struct RedriveCommand {
     BulkRun bulk;
 };
 
-void check_source_and_destination(const RedriveCommand& command, const detail::TableSpec& table) {
+void check_source_and_destination(const RedriveCommand& command, const AnyTable& table) {
     const std::string& from = command.jobs.dead_letter;
-    const bool has_queues = table.has(detail::Role::queue);
+    const bool has_queues = table.has(Role::queue);
     if (from.empty() && !table.has_dead_state())
         throw UsageError(
             "--dead-letter is required: the table has no failed_at column or dead status, "
             "so name its dead-letter queue or table");
     if (!has_queues && command.to)
         throw UsageError("--to: the table has no queue column; leave --to out");
-    if (!from.empty() && from == (has_queues ? command.to : table.name()))
+    if (!from.empty() && from == (has_queues ? command.to : std::string(table.name())))
         throw UsageError(fmt::format(
             "--dead-letter: {} is also the destination; name the dead-letter queue or table",
             from));
@@ -51,20 +51,20 @@ void report_skipped_jobs(
                              "queue; pass --to for those",
                              left));
     }
-    if (filter.error || !table.records_errors) return;
-    filter.error = cancelled_message;
+    if (filter.state || !table.records_errors) return;
+    filter.state = JobState::cancelled;
     if (const auto cancelled = admin.redrive(filter, {.dry_run = true}, to); cancelled > 0)
         print_note(
             globals, fmt::format(
-                         "skipped {} cancelled job{}; to revive those too, pass --error '{}'",
-                         cancelled, cancelled == 1 ? "" : "s", cancelled_message));
+                         "skipped {} cancelled job{}; to revive those, pass --state cancelled",
+                         cancelled, cancelled == 1 ? "" : "s"));
 }
 
 void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const JobSelection& jobs = command.jobs;
     const auto description = describe(globals);
     static_cast<void>(resolve_queue(description, jobs.queue));
-    check_source_and_destination(command, detail::TableSpec(description));
+    check_source_and_destination(command, description);
     const AdminSession session(globals, {jobs.dead_letter});
     const auto table = session.admin.info();
     auto filter = jobs.filter();
@@ -91,7 +91,7 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
         "redrive", "Make dead jobs due now, at attempt 1; they keep their failure history");
     redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
                     "  rowq redrive --dead-letter failed --to default");
-    command->jobs.add_filters(*redrive, {});
+    command->jobs.add_filters(*redrive, {"dead", "cancelled"});
     command->jobs.add_dead_letter(*redrive)->excludes("--queue");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");

@@ -1,8 +1,6 @@
 // rowq register: records, shows or removes the claim settings of a table.
 #include "commands/setup_options.hpp"
 #include "config.hpp"
-#include "control/registry.hpp"
-#include "sql/create_table.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -18,9 +16,8 @@ struct RegisterCommand {
     bool remove = false;
 };
 
-detail::Description description_to_register(
-    const GlobalOptions& globals, const ClaimOptions& claim) {
-    if (claim.has_claim()) return detail::sql::init_description(claim.for_table(globals.table));
+AnyTable description_to_register(const GlobalOptions& globals, const ClaimOptions& claim) {
+
     if (claim.empty() && !globals.config.empty() &&
         load_config(globals).tables.contains(globals.table))
         return describe(globals);
@@ -33,8 +30,8 @@ detail::Description description_to_register(
 void print_registration(const GlobalOptions& globals, const std::optional<Registration>& found) {
     if (!globals.json)
         return print_line(
-            globals.table + (found ? " is registered with " + detail::control::summary(*found)
-                                   : " is not registered"));
+            globals.table +
+            (found ? " is registered with " + to_string(*found) : " is not registered"));
     nlohmann::json object{{"table", globals.table}, {"registered", found.has_value()}};
     if (found) {
         object["claim"] = found->claim;
@@ -47,19 +44,16 @@ void print_registration(const GlobalOptions& globals, const std::optional<Regist
 void run_register(const GlobalOptions& globals, const RegisterCommand& command) {
     if ((command.show || command.remove) && !command.claim.empty())
         throw UsageError("--show and --remove take no --claim, --key or --order");
-    const auto database = open_database(globals);
-    detail::control::Schema schema(*database, globals.table);
-    if (command.remove) {
-        detail::control::unregister_table(schema);
-    } else if (!command.show) {
-        detail::TableSpec table(description_to_register(globals, command.claim));
-        // --replace requires that the table's workers have been stopped.
-        if (command.claim.needs_default_key())
-            table.set_lock_key(detail::control::default_lock_key(schema, command.replace));
-        detail::control::register_table(schema, table, {.replace = command.replace});
-    }
+    Broker broker(without_file_creation(globals.db), broker_options(globals));
+    const RegisterOptions options{.replace = command.replace};
+    if (command.remove)
+        unregister_table(broker, globals.table);
+    else if (command.claim.has_claim())
+        register_table(broker, globals.table, command.claim.registration(), options);
+    else if (!command.show)
+        register_table(broker, description_to_register(globals, command.claim), options);
     if (command.show || globals.json || !globals.quiet)
-        print_registration(globals, detail::control::find_registration(schema));
+        print_registration(globals, find_registration(broker, globals.table));
     flush_output();
 }
 
@@ -68,7 +62,7 @@ void run_register(const GlobalOptions& globals, const RegisterCommand& command) 
 void add_register(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<RegisterCommand>();
     auto* parser = app.add_subcommand(
-        "register", "Record, show or remove the claim settings that a table's workers must use");
+        "register", "Record, show or delete the claim settings that a table's workers must use");
     parser->footer(
         "Workers check the registration when they start, so stop them before you replace it.\n"
         "Example:\n  rowq register --show\n  rowq register --config rowq.toml --table email_jobs\n"
@@ -78,7 +72,7 @@ void add_register(CLI::App& app, const GlobalOptions& globals) {
         parser->add_flag("--replace", command->replace, "Overwrite a different registration");
     auto* show =
         parser->add_flag("--show", command->show, "Print the registration")->excludes(replace);
-    parser->add_flag("--remove", command->remove, "Remove the registration, but keep the table")
+    parser->add_flag("--remove", command->remove, "Delete the registration, but keep the table")
         ->excludes(replace, show);
     parser->callback([&globals, command] { run_register(globals, *command); });
 }

@@ -1,4 +1,4 @@
-// rowq retry: makes delayed jobs due now.
+// rowq retry and rowq move: change when and where waiting jobs run.
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
@@ -19,7 +19,7 @@ struct RetryCommand {
     BulkRun bulk;
 };
 
-// Says why a job that is not delayed cannot be retried.
+// Says why a job that is neither retrying nor scheduled cannot be retried.
 std::string retry_obstacle(
     const std::string& table, const Id& id, const std::optional<JobDetails>& found) {
     const auto name = shell_word(to_string(id));
@@ -32,7 +32,12 @@ std::string retry_obstacle(
     switch (found->job.state) {
     case JobState::due:
         return fmt::format("job {} is due already; see \"{}\"", name, command("explain"));
-    case JobState::dead: return fmt::format("job {} is dead; use \"{}\"", name, command("redrive"));
+    case JobState::deferred:
+        return fmt::format("job {} waits for its unique key; see \"{}\"", name, command("explain"));
+    case JobState::dead:
+    case JobState::cancelled:
+        return fmt::format(
+            "job {} is {}; use \"{}\"", name, to_string(found->job.state), command("redrive"));
     case JobState::other: return fmt::format("job {} has a status that rowq does not know", name);
     default: return fmt::format("job {} is {}", name, to_string(found->job.state));
     }
@@ -47,19 +52,42 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     std::int64_t due = 0;
     for (const auto& id : filter.ids) {
         const auto found = session.admin.find(id);
-        if (found && found->job.state == JobState::delayed) continue;
+        if (found &&
+            (found->job.state == JobState::retrying || found->job.state == JobState::scheduled))
+            continue;
         if (found && found->job.state == JobState::due) ++due;
         print_note(globals, retry_obstacle(globals.table, id, found));
     }
     const auto retried = command.bulk.run(globals, "retried", [&](const BulkOptions& options) {
         return session.admin.retry_now(filter, options);
     });
-    if (filter.ids.empty() && retried == 0)
-        print_note(globals, "no delayed job matches; for dead jobs, use \"rowq redrive\"");
+    if (filter.ids.empty() && !filter.state && retried == 0)
+        print_note(
+            globals,
+            "no retrying job matches; for scheduled jobs, pass --state scheduled, and for dead jobs, use \"rowq redrive\"");
     if (const auto named = std::ssize(filter.ids); retried + due < named)
         throw std::runtime_error(fmt::format(
-            "{} of {} jobs were not retried, since they are not delayed or are locked",
+            "{} of {} jobs were not retried, since they are locked, or neither retrying nor scheduled",
             named - retried - due, named));
+}
+
+struct MoveCommand {
+    JobSelection jobs;
+    std::string to;
+    BulkRun bulk;
+};
+
+void run(const GlobalOptions& globals, const MoveCommand& command) {
+    command.jobs.require_any();
+    const AdminSession session(globals, {command.jobs.dead_letter});
+    const auto filter = command.jobs.filter();
+    const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
+        return session.admin.move(filter, command.to, options);
+    });
+    if (const auto named = std::ssize(filter.ids); moved < named)
+        throw std::runtime_error(fmt::format(
+            "{} of {} jobs were not moved, since they are missing, running, locked, finished or in that queue already",
+            named - moved, named));
 }
 
 } // namespace
@@ -67,13 +95,30 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
 void add_retry(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<RetryCommand>();
     auto* retry =
-        app.add_subcommand("retry", "Make delayed jobs due now; for dead jobs, see redrive");
-    retry->footer("Example:\n  rowq retry 17 18\n  rowq retry --queue emails --dry-run");
-    command->jobs.add_filters(*retry, {});
+        app.add_subcommand("retry", "Make retrying jobs due now; for dead jobs, see redrive");
+    retry->footer(
+        "Scheduled jobs stay as they are, unless you pass their ids or --state scheduled.\n"
+        "Example:\n  rowq retry 17 18\n  rowq retry --queue emails --dry-run");
+    command->jobs.add_filters(*retry, {"retrying", "scheduled"});
     command->jobs.add_dead_letter(*retry);
     command->bulk.add_options(*retry);
     command->jobs.add_ids(*retry);
     retry->callback([&globals, command] { run(globals, *command); });
+}
+
+void add_move(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<MoveCommand>();
+    auto* parser = app.add_subcommand(
+        "move", "Move waiting jobs to another queue; for dead jobs, see redrive");
+    parser->footer(
+        "The jobs keep their due times and attempts. Running jobs stay where they are.\n"
+        "Example:\n  rowq move --queue emials --to emails\n  rowq move --kind report --to slow");
+    parser->add_option("--to", command->to, "The destination queue")->required();
+    command->jobs.add_filters(*parser, {"due", "deferred", "scheduled", "retrying"});
+    command->jobs.add_dead_letter(*parser);
+    command->bulk.add_options(*parser);
+    command->jobs.add_ids(*parser);
+    parser->callback([&globals, command] { run(globals, *command); });
 }
 
 } // namespace rowq::cli

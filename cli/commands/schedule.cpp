@@ -2,7 +2,6 @@
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "assignment.hpp"
-#include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
 
 #include <rowq/schedule.hpp>
@@ -118,6 +117,7 @@ std::vector<std::string> schedule_cells(const ScheduleInfo& info, Timestamp now)
         schedule.name,
         timing_text(schedule),
         schedule.queue.empty() ? "-" : schedule.queue,
+        schedule.kind.empty() ? "-" : schedule.kind,
         state,
         relative(info.next_run),
         relative(info.last_run),
@@ -143,17 +143,17 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
         print_line("There are no schedules. Add one with \"rowq schedule add\".");
     else
         print_table(
-            {"NAME", "WHEN", "QUEUE", "STATE", "NEXT", "LAST", "LAST JOB", "SKIPPED"},
+            {"NAME", "WHEN", "QUEUE", "KIND", "STATE", "NEXT", "LAST", "LAST JOB", "SKIPPED"},
             std::move(cells));
     if (!failures.empty()) print_line("");
     for (const auto& failure : failures) print_line(printable(on_one_line(failure)));
     flush_output();
 }
 
-void run_schedule_rm(const GlobalOptions& globals, const ScheduleCommand& command) {
+void run_schedule_delete(const GlobalOptions& globals, const ScheduleCommand& command) {
     const auto& name = command.schedule.name;
     if (!AdminSession(globals).admin.remove_schedule(name)) reject_unknown_schedule(name);
-    report_schedule(globals, {{"name", name}, {"removed", true}}, "schedule " + name + " removed");
+    report_schedule(globals, {{"name", name}, {"deleted", true}}, "schedule " + name + " deleted");
 }
 
 void run_schedule_pause(const GlobalOptions& globals, const ScheduleCommand& command) {
@@ -218,6 +218,7 @@ void add_scheduled_job_options(CLI::App& app, ScheduleCommand& command) {
     app.add_option("PAYLOAD", schedule.payload, "Each job's payload; - reads standard input")
         ->required();
     app.add_option("--queue", command.queue, "Queue name. Default: default");
+    app.add_option("--kind", schedule.kind, "The kind of job, which selects its handler");
     app.add_option("--priority", schedule.priority, "An integer; smaller is claimed first");
     app.add_option("--header", command.headers, "NAME=VALUE, may be repeated")
         ->allow_extra_args(false);
@@ -240,6 +241,10 @@ void add_scheduled_job_options(CLI::App& app, ScheduleCommand& command) {
            },
            "skip: leave runs out while the previous job is unfinished. Default: allow")
         ->check(CLI::IsMember({"allow", "skip"}));
+    group_options(
+        app, "Each job",
+        {"--queue", "--kind", "--priority", "--header", "--column", "--partition-key"});
+    group_options(app, "Missed and overlapping runs", {"--missed", "--max-missed", "--overlap"});
 }
 
 } // namespace
@@ -269,7 +274,7 @@ void add_schedule(CLI::App& app, const GlobalOptions& globals) {
     add_scheduled_job_options(*adding, *command);
     add("ls", "List the schedules, with their next runs and errors", "", run_schedule_ls);
     for (auto* sub :
-         {add("rm", "Delete a schedule; its jobs stay", " nightly", run_schedule_rm),
+         {add("delete", "Delete a schedule; its jobs stay", " nightly", run_schedule_delete),
           add("pause", "Stop a schedule from enqueueing jobs", " nightly", run_schedule_pause),
           add("resume", "End a pause; its runs are left out", " nightly", run_schedule_resume),
           add("run", "Enqueue a schedule's job now; prints its id", " nightly", run_schedule_now)})

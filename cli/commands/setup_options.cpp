@@ -1,11 +1,14 @@
 #include "commands/setup_options.hpp"
 
-#include "control/registration.hpp"
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 namespace rowq::cli {
+
+ClaimStrategy claim_named(std::string_view name) {
+    if (name == "row-lock") return ClaimStrategy::row_lock;
+    return name == "advisory" ? ClaimStrategy::advisory : ClaimStrategy::lease;
+}
 
 void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command.add_option("--claim", claim_, claim_help)
@@ -21,13 +24,11 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
             {"key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead", "queue-relaxed"}));
 }
 
-detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const {
-    detail::sql::InitOptions options;
-    options.table = table;
-    options.strategy = detail::control::parse_claim(claim_.value_or("")).value_or(options.strategy);
+StandardTableOptions ClaimOptions::for_table(const std::string& table) const {
+    StandardTableOptions options{table, claim_named(claim_.value_or("lease"))};
     options.lock_key = lock_key_.value_or("");
     if (order_) options.order = parse_ordering(*order_).value();
-    const bool advisory = options.strategy == ClaimStrategy::advisory;
+    const bool advisory = options.claim == ClaimStrategy::advisory;
     if (lock_key_ == "") throw UsageError("--key: the key is empty");
     if (lock_key_ && !advisory)
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
@@ -35,6 +36,11 @@ detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const
         throw UsageError(
             "--order: the advisory strategy keeps no order; use --claim lease or --claim row-lock");
     return options;
+}
+
+Registration ClaimOptions::registration() const {
+    const auto options = for_table("");
+    return {claim_.value_or("lease"), options.lock_key, parse_ordering(order_.value_or(""))};
 }
 
 void DdlOptions::add_to(CLI::App& command) {
@@ -49,21 +55,20 @@ void DdlOptions::add_to(CLI::App& command) {
         "How long a statement may wait for another session's lock. Default: 10s");
 }
 
-std::unique_ptr<detail::db::Database> DdlOptions::open(const GlobalOptions& globals) const {
+Broker DdlOptions::open(const GlobalOptions& globals, std::shared_ptr<Observer> observer) const {
     std::string url = globals.db;
     // SQLite can already wait for a lock while it opens the file.
     if (url.starts_with("sqlite:") && url.find("busy_timeout=") == std::string::npos)
         url += fmt::format(
             "{}busy_timeout={}", url.find('?') == std::string::npos ? '?' : '&',
             lock_timeout.count());
-    auto options = database_options(globals);
-    options.statement_timeout += lock_timeout;
-    return detail::db::open_database(url, options);
+    return Broker(
+        url, broker_options(globals)
+                 .statement_timeout(std::chrono::seconds(30) + lock_timeout)
+                 .observer(std::move(observer)));
 }
 
-std::string database_name(const GlobalOptions& globals) {
-    return detail::db::open_database(globals.db, {})->name();
-}
+std::string database_name(const GlobalOptions& globals) { return database_info(globals.db).name; }
 
 void print_ddl(const GlobalOptions& globals, const std::vector<std::string>& statements) {
     for (const auto& statement : statements)

@@ -2,11 +2,16 @@
 #pragma once
 
 #include "commands/commands.hpp"
-#include "sql/dialect.hpp"
 
+#include <rowq/broker.hpp>
 #include <rowq/control.hpp>
+#include <rowq/database.hpp>
+#include <rowq/standard_table.hpp>
 
 namespace rowq::cli {
+
+// `name` is a valid value of --claim.
+[[nodiscard]] ClaimStrategy claim_named(std::string_view name);
 
 // --claim, --key and --order.
 class ClaimOptions {
@@ -14,11 +19,12 @@ public:
     void add_to(CLI::App& command, const std::string& claim_help);
 
     [[nodiscard]] bool has_claim() const noexcept { return claim_.has_value(); }
-    [[nodiscard]] bool needs_default_key() const { return claim_ == "advisory" && !lock_key_; }
+
     [[nodiscard]] bool empty() const noexcept { return !claim_ && !lock_key_ && !order_; }
 
     // Fills in the defaults. Throws UsageError for an invalid combination.
-    [[nodiscard]] detail::sql::InitOptions for_table(const std::string& table) const;
+    [[nodiscard]] StandardTableOptions for_table(const std::string& table) const;
+    [[nodiscard]] Registration registration() const;
 
 private:
     std::optional<std::string> claim_;
@@ -34,7 +40,8 @@ struct DdlOptions {
     void add_to(CLI::App& command);
 
     // Opens the database with timeouts that suit `lock_timeout`. May create a SQLite file.
-    [[nodiscard]] std::unique_ptr<detail::db::Database> open(const GlobalOptions& globals) const;
+    [[nodiscard]] Broker open(
+        const GlobalOptions& globals, std::shared_ptr<Observer> observer = log_observer()) const;
 };
 
 // The name of --db for output, without the options that DdlOptions::open() adds.

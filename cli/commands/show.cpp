@@ -31,13 +31,14 @@ void show_field(const std::string& label, std::size_t width, std::string_view te
     print_line(printable(lines));
 }
 
-void show_as_text(const JobDetails& job, const detail::TableSpec& table, Timestamp now) {
+void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     const auto& row = job.job;
     std::size_t width = std::string_view("attempt").size();
     for (const auto& column : job.columns) width = std::max(width, column.first.size());
     print_line("JOB");
     show_field("state", width, to_string(row.state));
     if (!row.queue.empty()) show_field("queue", width, row.queue);
+    if (!row.kind.empty()) show_field("kind", width, row.kind);
     if (row.attempt) show_field("attempt", width, std::to_string(*row.attempt));
     if (row.due_at) show_field("due", width, format_relative_time(*row.due_at - now));
     if (job.unique_key) show_field("unique", width, *job.unique_key);
@@ -45,7 +46,7 @@ void show_as_text(const JobDetails& job, const detail::TableSpec& table, Timesta
 
     print_line("\nCOLUMNS");
     for (const auto& [name, value] : job.columns) {
-        const bool is_history = !row.errors.empty() && name == table.column(detail::Role::errors);
+        const bool is_history = !row.errors.empty() && name == table.column(Role::errors);
         show_field(name, width, is_history ? "(see below)" : value_text(value));
     }
     if (!row.errors.empty()) print_line("\nFAILURES");
@@ -58,13 +59,13 @@ void show_as_text(const JobDetails& job, const detail::TableSpec& table, Timesta
 }
 
 void run(const GlobalOptions& globals, const ShowCommand& command) {
-    const detail::TableSpec table(describe(globals));
+    const AnyTable table(describe(globals));
     const AdminSession session(globals, {command.jobs.dead_letter});
     const auto job = session.admin.find(command.id);
     if (!job)
         throw std::runtime_error(fmt::format(
             "there is no job with this id in {}{}{}", table.name(),
-            table.condition().empty() ? "" : " that meets the table's where",
+            table.where().empty() ? "" : " that meets the table's where",
             table.keeps_done_jobs() ? "" : "; the table does not keep finished jobs"));
     if (globals.json)
         print_json(AdminJson().of(*job));

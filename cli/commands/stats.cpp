@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cctype>
 #include <chrono>
 #include <memory>
 #include <thread>
@@ -26,7 +27,9 @@ struct StatsCommand {
 // The number of unfinished jobs. Empty if it is not known exactly.
 std::optional<std::int64_t> backlog_of(const QueueStats& queue) {
     std::int64_t jobs = 0;
-    for (const Count& count : {queue.due, queue.delayed, queue.running.value_or(Count())}) {
+    for (const Count& count :
+         {queue.due, queue.deferred, queue.scheduled, queue.retrying,
+          queue.running.value_or(Count())}) {
         if (count.accuracy != Count::Accuracy::exact) return std::nullopt;
         jobs += count.value;
     }
@@ -45,21 +48,45 @@ std::string backlog_change(const QueueStats& queue, const TableStats& before, Ti
 void print_stats_table(const TableStats& stats, const std::optional<TableStats>& before) {
     const bool live = std::ranges::any_of(
         stats.queues, [](const auto& each) { return each.workers.has_value(); });
+    std::vector states(counted_states.begin(), counted_states.end());
+    std::erase_if(states, [&](JobState state) {
+        return (state == JobState::deferred || state == JobState::cancelled) &&
+               std::ranges::all_of(stats.queues, [&](const QueueStats& queue) {
+                   return queue.count(state) == Count();
+               });
+    });
     std::vector<std::vector<std::string>> cells;
+    const auto add_row = [&](const std::string& name, const auto& count_of,
+                             std::optional<Timestamp> oldest_due) {
+        cells.push_back({name});
+        for (const JobState state : states) {
+            const std::optional<Count> count = count_of(state);
+            cells.back().push_back(count ? to_string(*count) : "-");
+        }
+        cells.back().push_back(oldest_due ? format_relative_time(*oldest_due - stats.now) : "-");
+    };
     for (const auto& queue : stats.queues) {
-        cells.push_back(
-            {queue.queue.empty() ? "-" : queue.queue, to_string(queue.due),
-             to_string(queue.delayed), queue.running ? to_string(*queue.running) : "-",
-             to_string(queue.done), to_string(queue.dead),
-             queue.oldest_due ? format_relative_time(*queue.oldest_due - stats.now) : "-"});
+        add_row(
+            queue.queue.empty() ? "-" : queue.queue,
+            [&](JobState state) { return queue.count(state); }, queue.oldest_due);
         if (live) {
             cells.back().push_back(std::to_string(queue.workers.value_or(0)));
             cells.back().emplace_back(queue.paused ? "yes" : "no");
         }
         if (before) cells.back().push_back(backlog_change(queue, *before, stats.now));
+        for (const auto& kind : queue.kinds) {
+            const auto count_of = [&](JobState state) {
+                return kind.jobs.contains(state) ? std::optional(kind.jobs.at(state))
+                                                 : std::nullopt;
+            };
+            add_row("  " + kind.kind, count_of, kind.oldest_due);
+        }
     }
-    std::vector<std::string> head{"QUEUE", "DUE",  "DELAYED",   "RUNNING",
-                                  "DONE",  "DEAD", "OLDEST DUE"};
+    std::vector<std::string> head{cells.size() > stats.queues.size() ? "QUEUE/KIND" : "QUEUE"};
+    for (const JobState state : states) {
+        for (char& c : head.emplace_back(to_string(state))) c = static_cast<char>(std::toupper(c));
+    }
+    head.emplace_back("OLDEST DUE");
     if (live) head.insert(head.end(), {"WORKERS", "PAUSED"});
     if (before) head.emplace_back("CHANGE/S");
     print_table(head, std::move(cells));
@@ -76,6 +103,20 @@ void print_stats_notes(const GlobalOptions& globals, const TableStats& stats) {
     if (stats.more_queues) print_note(globals, "there may be more queues; --exact lists them all");
 }
 
+// A dropped job leaves no row, or one that looks done, so only the workers' counters show it.
+void print_drops(const GlobalOptions& globals, const Admin& admin) try {
+    std::int64_t dropped = 0;
+    for (const auto& minute : admin.activity()) dropped += minute.dropped;
+    if (dropped > 0)
+        print_note(
+            globals,
+            fmt::format(
+                "workers dropped {} job{} in the last hour", dropped, dropped == 1 ? "" : "s"));
+} catch (const Error& error) {
+    // The control tables are optional.
+    if (error.code() != ErrorCode::schema && error.cause() != ErrorCause::permission_denied) throw;
+}
+
 void run(const GlobalOptions& globals, const StatsCommand& command) {
     const AdminSession session(globals, {command.jobs.dead_letter});
     for (std::optional<TableStats> before;;) {
@@ -87,6 +128,7 @@ void run(const GlobalOptions& globals, const StatsCommand& command) {
         }
         flush_output();
         if (!before) print_stats_notes(globals, stats);
+        if (!before && !globals.json) print_drops(globals, session.admin);
         if (!command.watch) return;
         before = std::move(stats);
         std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -98,8 +140,7 @@ void run(const GlobalOptions& globals, const StatsCommand& command) {
 void add_stats(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<StatsCommand>();
     auto* stats = app.add_subcommand(
-        "stats",
-        "Count due, delayed, running, done and dead jobs per queue; show the oldest due job's age");
+        "stats", "Count the jobs of each queue and kind by state; show the oldest due job's age");
     stats->footer("Example:\n  rowq stats --watch");
     stats->add_flag(
         "--watch", command->watch,

@@ -1,5 +1,4 @@
 // rowq ui: serves the dashboard and its JSON API.
-#include "base/event_fd.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/dashboard.hpp"
 #include "listen_option.hpp"
@@ -9,6 +8,7 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <semaphore.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -69,11 +69,13 @@ void open_if_reachable(dashboard::LazyAdmin& admin) try {
     print_error(fmt::format("rowq: {}; starting anyway\n", on_one_line(error.what())));
 }
 
-// Returns an event that SIGINT and SIGTERM set.
-const detail::EventFd& catch_stop_signals() {
-    static detail::EventFd event;
-    for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { event.set(); });
-    return event;
+// Returns a semaphore that SIGINT and SIGTERM post. Unlike std::binary_semaphore, it is signal safe.
+sem_t& catch_stop_signals() {
+    static sem_t requests;
+    sem_init(&requests, 0, 0);
+    for (const int signal : {SIGINT, SIGTERM})
+        std::signal(signal, [](int) { sem_post(&requests); });
+    return requests;
 }
 
 void run_ui(const GlobalOptions& globals, const UiCommand& command) {
@@ -90,7 +92,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
 
     dashboard::LazyAdmin admin(globals, command.admin);
     open_if_reachable(admin);
-    const auto& stop_requested = catch_stop_signals();
+    auto& stop_requested = catch_stop_signals();
     dashboard::Dashboard site(admin, options);
     const http::Server server(
         endpoint, [&site](const http::Request& request) { return site.handle(request); });
@@ -102,7 +104,8 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
         print_line(fmt::format("The dashboard is at {} (Ctrl-C stops it)", url));
     flush_output();
 
-    stop_requested.wait();
+    while (sem_wait(&stop_requested) != 0) {
+    }
     // The server waits for requests in progress. One that is blocked in the database may be
     // abandoned, because the database rolls back its transaction.
     static_cast<void>(std::signal(SIGALRM, [](int) { _exit(0); }));

@@ -19,9 +19,15 @@ namespace rowq::cli {
 namespace {
 
 std::string subscription_name(const WorkerSubscription& subscription) {
-    if (subscription.all_queues) return "(all)";
-    const std::string name = subscription.queue.empty() ? "-" : subscription.queue;
+
+    std::string name = subscription.all_queues ? "(all)" : subscription.queue;
+    if (name.empty()) name = "-";
     return subscription.fair ? name + " (fair)" : name;
+}
+
+std::string kinds_text(std::vector<std::string> kinds) {
+    std::ranges::replace(kinds, std::string(), std::string("(none)"));
+    return kinds.empty() ? "(all)" : shortened(fmt::format("{}", fmt::join(kinds, ",")), 60);
 }
 
 std::string subscription_state(const WorkerInfo& worker, const WorkerSubscription& subscription) {
@@ -60,13 +66,14 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
             cells.push_back(
                 {worker.name, subscription_name(one), subscription_state(worker, one),
                  busy_workers_text(one), std::to_string(stuck), ago(worker.started_at),
-                 ago(worker.heartbeat_at), worker.version, running_ids(one)});
+                 ago(worker.heartbeat_at), worker.version, kinds_text(one.kinds),
+                 running_ids(one)});
             if (!one.error.empty())
                 failures.push_back(fmt::format("{} cannot claim: {}", worker.name, one.error));
         }
     }
     print_table(
-        {"PROCESS", "QUEUE", "STATE", "BUSY", "STUCK", "STARTED", "HEARTBEAT", "VERSION",
+        {"PROCESS", "QUEUE", "STATE", "BUSY", "STUCK", "STARTED", "HEARTBEAT", "VERSION", "KINDS",
          "RUNNING"},
         std::move(cells));
     if (!failures.empty()) print_line("");

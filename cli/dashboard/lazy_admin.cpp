@@ -21,8 +21,7 @@ Admin LazyAdmin::get() {
     // Callers that waited for a failed attempt share its error instead of timing out in turn.
     if (failure_ && asked_at < failed_at_) std::rethrow_exception(failure_);
     try {
-        return admin_.emplace(
-            broker_, detail::Access::make<Table<void>>(describe(globals_)), options_);
+        return admin_.emplace(broker_, describe(globals_), options_);
     } catch (...) {
         failure_ = std::current_exception();
         failed_at_ = std::chrono::steady_clock::now();

@@ -1,9 +1,10 @@
 #include "dashboard/openapi.hpp"
 
-#include "base/json_object.hpp"
-#include "base/value_conversions.hpp"
 #include "dashboard/api_error.hpp"
 #include "dashboard/assets.hpp"
+#include "parsing.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -53,7 +54,7 @@ json OpenApi::read_query(const json& operation, const http::Request& request) co
             throw invalid_request(fmt::format("the parameter {} is missing", name));
         if (!text) continue;
         const auto& schema = resolve(parameter.at("schema"));
-        const auto number = detail::parse_number<std::int64_t>(*text);
+        const auto number = parse_number<std::int64_t>(*text);
         arguments[name] = number && schema.at("type") == "integer" ? json(*number) : json(*text);
         validate(arguments[name], schema, name);
     }
@@ -65,11 +66,16 @@ json OpenApi::read_query(const json& operation, const http::Request& request) co
 }
 
 json OpenApi::read_body(const json& operation, const http::Request& request) const {
-    auto body = detail::parse_json(request.body);
-    if (!body) throw invalid_request("the body is not valid JSON, or is nested too deeply");
+    // nlohmann-json copies, compares and prints by recursion.
+    const auto limit_depth = [](int depth, json::parse_event_t, const json&) {
+        if (depth > 16) throw invalid_request("the body is nested too deeply");
+        return true;
+    };
+    auto body = json::parse(request.body, limit_depth, false);
+    if (body.is_discarded()) throw invalid_request("the body is not valid JSON");
     const auto& content = resolve(operation.at("requestBody")).at("content");
-    validate(*body, content.front().at("schema"), "body");
-    return std::move(*body);
+    validate(body, content.front().at("schema"), "body");
+    return body;
 }
 
 void OpenApi::validate(const json& value, const json& schema, const std::string& name) const {

@@ -1,7 +1,6 @@
 #include "dashboard/operations.hpp"
 
 #include "admin_json.hpp"
-#include "base/value_conversions.hpp"
 #include "dashboard/api_error.hpp"
 #include "global_options.hpp"
 #include "limit_text.hpp"
@@ -43,7 +42,8 @@ JobFilter filter_of(const json& arguments) {
         .state = parse_job_state(text_of(arguments, "state").value_or("")),
         .queue = text_of(arguments, "queue"),
         .error = text_of(arguments, "error"),
-        .search = text_of(arguments, "search")};
+        .search = text_of(arguments, "search"),
+        .kind = text_of(arguments, "kind")};
     if (arguments.contains("ids")) {
         for (const auto& id : arguments.at("ids")) filter.ids.emplace_back(id.get<std::string>());
     }
@@ -56,7 +56,8 @@ BulkOptions bulk_options_of(const json& arguments) {
     return options;
 }
 
-void shorten_errors(JobInfo& job, std::size_t max_bytes) {
+void shorten_texts(JobInfo& job, std::size_t max_bytes) {
+    job.kind = shortened(job.kind, max_bytes);
     if (job.last_error) job.last_error = shortened(*job.last_error, max_bytes);
     for (auto& failure : job.errors) failure.message = shortened(failure.message, max_bytes);
 }
@@ -90,7 +91,7 @@ json list_jobs(const Admin& admin, const json& arguments) {
          .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
          .cursor = text_of(arguments, "cursor").value_or(""),
          .payload_bytes = max_preview_bytes});
-    for (auto& job : page.jobs) shorten_errors(job, max_preview_bytes);
+    for (auto& job : page.jobs) shorten_texts(job, max_preview_bytes);
     json result{{"now", time_text(page.now)}, {"jobs", to_api_array(page.jobs)}};
     if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
     return result;
@@ -104,12 +105,13 @@ json get_job(const Admin& admin, const json& arguments) {
         if (job.payload->size() > max_value_bytes) job.payload_truncated = true;
         job.payload = bounded_text(*job.payload);
     }
-    shorten_errors(job, max_value_bytes);
+    shorten_texts(job, max_value_bytes);
     for (auto& column : details->columns) {
         if (const auto* text = std::get_if<std::string>(&column.second))
             column.second = bounded_text(*text);
         else if (const auto* bytes = std::get_if<Bytes>(&column.second))
-            column.second = bounded_text(detail::as_chars(*bytes));
+            column.second =
+                bounded_text({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
     }
     return to_api(*details);
 }

@@ -38,6 +38,7 @@ struct JobFilter {
     std::vector<Id> ids = {};               ///< an integer id may be given as text
     std::optional<std::string> error = {};  ///< the exact last error, as in ErrorGroup::error
     std::optional<std::string> search = {}; ///< occurs in the payload or the last error
+    std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
 };
 
 /// Asks for one page of jobs.
@@ -73,12 +74,12 @@ struct BulkOptions {
 
 /// What Admin::cancel() or Admin::remove() did.
 enum class CancelResult : std::uint8_t {
-    cancelled, ///< the job is now dead, or marked as done if the table has no dead state
+    cancelled, ///< the job is cancelled, or marked as done if the table has no dead state
     deleted,   ///< the row is gone; if the job was running, its handler may have acked
     /// The job is still in flight, or locked by another session. It will not start again, and a
     /// worker completes the request once the row is free.
     requested,
-    finished,  ///< nothing changed: the job was done or dead already, or its handler finished first
+    finished,  ///< nothing changed: the job had ended already, or its handler finished first
     not_found, ///< there is no such job
 };
 
@@ -99,6 +100,8 @@ struct TableInfo {
     bool keeps_done_jobs = false;    ///< an ack marks the row instead of deleting it
     bool records_errors = false;     ///< the table has `errors` or `last_error`
     bool has_control_tables = false; ///< pause(), workers() and activity() are available
+    bool has_kinds = false;          ///< the table has a `kind` column
+    bool has_unique_keys = false;    ///< jobs can be deferred
 };
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.
@@ -121,14 +124,14 @@ public:
     /// Describes the table and its database.
     [[nodiscard]] TableInfo info() const;
 
-    /// Counts the jobs of each queue by state.
+    /// Counts the jobs of each queue by state and kind.
     [[nodiscard]] TableStats stats(const StatsOptions& options = {}) const;
 
     /// Returns one page of jobs. Paging is by key, so later pages are as fast as the first.
     [[nodiscard]] JobPage list(const JobQuery& query = {}) const;
 
     /// Returns one job with all its columns, or std::nullopt if there is none.
-    [[nodiscard]] std::optional<JobDetails> find(const Id& id) const;
+    [[nodiscard]] std::optional<JobDetails> show(const Id& id) const;
 
     /// Groups dead jobs by their last error, the largest group first.
     /// @param queue Default: all queues.
@@ -180,7 +183,7 @@ public:
     /// Lists the limits and their use, in the order of their queues. Empty without control tables.
     [[nodiscard]] std::vector<LimitStatus> limits() const;
 
-    /// Ends a job without running it again. It becomes dead with the error cancelled_message. If
+    /// Ends a job without running it again. Its state becomes JobState::cancelled. If
     /// the table has no dead state, it is deleted or marked as done, as by rowq::drop().
     ///
     /// A running handler's stop token fires within 2 s, which needs the control tables. If that
@@ -191,7 +194,7 @@ public:
         const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
 
     /// Deletes a job in any state. A job in flight is stopped first, as by cancel().
-    CancelResult remove(
+    CancelResult delete_job(
         const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
 
     /// @name Actions on many jobs
@@ -199,23 +202,29 @@ public:
     /// returns the number of jobs that it changed.
     /// @{
 
-    /// Makes delayed jobs due now. They keep their attempt count.
+    /// Makes retrying jobs due now. They keep their attempt count. Scheduled jobs are included only
+    /// if the filter names their ids or their state.
     std::int64_t retry_now(const JobFilter& filter, const BulkOptions& options = {}) const;
 
-    /// Cancels due and delayed jobs; see cancel().
+    /// Cancels waiting jobs; see cancel().
     std::int64_t cancel_all(const JobFilter& filter, const BulkOptions& options = {}) const;
+
+    /// Moves waiting jobs to the queue `to`. They keep their due times, attempts and history. A
+    /// unique job is deferred until a worker of that queue finds its key free there.
+    std::int64_t move(
+        const JobFilter& filter, const std::string& to, const BulkOptions& options = {}) const;
 
     /// Deletes jobs.
     std::int64_t remove_all(const JobFilter& filter, const BulkOptions& options = {}) const;
 
     /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
-    /// revived only if the filter names their ids or their error.
+    /// revived only if the filter names their ids or their state.
     /// @param to The queue to move them to. Default: the queue in which each one failed.
     std::int64_t redrive(
         const JobFilter& filter = {}, const BulkOptions& options = {},
         const std::optional<std::string>& to = {}) const;
 
-    /// Deletes done jobs, or dead ones if the filter says so, that ended at least `age` ago.
+    /// Deletes jobs that ended at least `age` ago: done ones, unless the filter names another state.
     std::int64_t purge(
         std::chrono::milliseconds age, const JobFilter& filter = {},
         const BulkOptions& options = {}) const;

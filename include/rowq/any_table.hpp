@@ -69,6 +69,9 @@ public:
     /// Returns the claim strategy that the columns and the lock key select.
     [[nodiscard]] ClaimStrategy claim() const;
 
+    /// Returns the condition of Table::where(), or an empty view. It is valid as long as this object.
+    [[nodiscard]] std::string_view where() const noexcept { return description_.filter.view(); }
+
     /// Returns the value of Table::order().
     [[nodiscard]] Ordering order() const noexcept { return description_.order; }
 

@@ -61,6 +61,9 @@ struct Registration {
     bool operator==(const Registration&) const = default;
 };
 
+/// Returns a phrase such as "the lease strategy and the order queue".
+[[nodiscard]] ROWQ_API std::string to_string(const Registration& settings);
+
 /// The options of register_table().
 struct RegisterOptions {
     /// Overwrites a different registration. Stop the table's workers first: they check the
@@ -75,6 +78,13 @@ struct RegisterOptions {
 ///   migrate()) are missing; `invalid_config` if it is registered differently, without `replace`.
 ROWQ_API void register_table(
     Broker& broker, const AnyTable& table, const RegisterOptions& options = {});
+
+/// Like the above, for a table without a description. With the advisory strategy, an empty lock key
+/// selects the default one; see docs/claiming/keys.md.
+/// @throws Error `invalid_config` also if the settings are invalid.
+ROWQ_API void register_table(
+    Broker& broker, std::string_view table, const Registration& settings,
+    const RegisterOptions& options = {});
 
 /// Removes the registration of a table, which need not exist. Returns false if there was none.
 ROWQ_API bool unregister_table(Broker& broker, std::string_view table);

@@ -5,9 +5,11 @@
 #include <rowq/ordering.hpp>
 #include <rowq/value.hpp>
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,15 +20,35 @@ namespace rowq {
 
 /// The state in which an operator sees a job.
 enum class JobState : std::uint8_t {
-    due,     ///< may be claimed now
-    delayed, ///< not due yet, because of a delay, a backoff or a snooze
+    due,       ///< may be claimed now
+    deferred,  ///< would be due, but waits for its unique key
+    scheduled, ///< not due yet, and no attempt has failed
+    /// Not due yet, after a failed attempt. Needs an `attempt`, `errors` or `last_error` column.
+    retrying,
     running, ///< leased, or reported as running by a worker's heartbeat
     done,    ///< finished, in a table that keeps finished jobs
-    dead,    ///< failed for good or cancelled; a redrive revives it
-    other,   ///< has a status that the table description does not name
+    dead,    ///< failed for good; a redrive revives it
+    /// Ended by an operator. Needs a dead state, and an `errors` or `last_error` column.
+    cancelled,
+    other, ///< has a status that the table description does not name
 };
 
-/// Returns the enumerator's name, such as "delayed".
+/// The states that Admin::stats() counts.
+inline constexpr std::array counted_states{
+    JobState::due,     JobState::deferred, JobState::scheduled, JobState::retrying,
+    JobState::running, JobState::done,     JobState::dead,      JobState::cancelled};
+
+/// True for due, deferred, scheduled and retrying jobs.
+[[nodiscard]] constexpr bool is_waiting(JobState state) noexcept {
+    return state < JobState::running;
+}
+
+/// True for done, dead and cancelled jobs.
+[[nodiscard]] constexpr bool is_finished(JobState state) noexcept {
+    return state > JobState::running && state != JobState::other;
+}
+
+/// Returns the enumerator's name, such as "retrying".
 [[nodiscard]] ROWQ_API std::string_view to_string(JobState state) noexcept;
 /// The reverse of to_string(). Empty for an unknown name.
 [[nodiscard]] ROWQ_API std::optional<JobState> parse_job_state(std::string_view name) noexcept;
@@ -50,7 +72,7 @@ struct JobInfo {
     JobState state = JobState::other; ///< at the time of the query
     /// Counted from 1: the next attempt if the job waits, otherwise the latest.
     std::optional<std::int64_t> attempt = {};
-    std::optional<Timestamp> due_at = {};       ///< empty for done and dead jobs
+    std::optional<Timestamp> due_at = {};       ///< empty for finished jobs
     std::optional<std::string> payload = {};    ///< may be binary; see JobQuery::payload_bytes
     bool payload_truncated = false;             ///< `payload` is only the beginning
     std::optional<std::string> last_error = {}; ///< the message of the latest failure
@@ -84,19 +106,35 @@ struct Count {
 /// Returns "12", "10000+" or "~2500000".
 [[nodiscard]] ROWQ_API std::string to_string(const Count& count);
 
+/// The jobs of one kind in one queue.
+struct KindStats {
+    std::string kind = {};                    ///< its first 255 characters; untrusted text
+    std::map<JobState, Count> jobs = {};      ///< for each state that QueueStats::count() knows
+    std::optional<Timestamp> oldest_due = {}; ///< among the due jobs that were counted
+};
+
 /// The backlog of one queue.
 struct QueueStats {
     std::string queue = {}; ///< empty if the table has no queue column
     Count due = {};         ///< jobs that may be claimed now
-    Count delayed = {};     ///< jobs that are not due yet
+    Count deferred = {};    ///< jobs that wait for their unique keys
+    Count scheduled = {};   ///< jobs that are not due yet and have not failed
+    Count retrying = {};    ///< jobs that are backing off after a failure
     /// Empty if neither the rows nor heartbeats show running jobs. They then count as due.
     std::optional<Count> running = {};
     Count done = {};                          ///< finished jobs, if the table keeps them
-    Count dead = {};                          ///< failed or cancelled jobs
+    Count dead = {};                          ///< jobs that have failed for good
+    Count cancelled = {};                     ///< jobs that an operator has cancelled
     std::optional<Timestamp> oldest_due = {}; ///< since when the oldest due job has been due
     bool paused = false;                      ///< the queue or its whole table is paused
     /// The concurrent handlers that live processes provide. Empty without control tables.
     std::optional<std::size_t> workers = {};
+    /// The share of each kind in these counts, in name order. Omits jobs without a kind. Without
+    /// StatsOptions::exact, lists at most 100 kinds, and may miss some if a count is inexact.
+    std::vector<KindStats> kinds = {};
+
+    /// Returns the member for a state. Empty for `other`, and for `running` if that is unknown.
+    [[nodiscard]] ROWQ_API std::optional<Count> count(JobState state) const noexcept;
 };
 
 /// The backlog of a table.
@@ -119,9 +157,10 @@ struct ErrorGroup {
 struct Activity {
     Timestamp minute = {};      ///< the start of the minute, by the database's clock
     std::int64_t started = 0;   ///< handler runs that began
-    std::int64_t succeeded = 0; ///< acks and drops
+    std::int64_t succeeded = 0; ///< acks
     std::int64_t retried = 0;   ///< failed attempts that will be repeated
     std::int64_t dead = 0;      ///< jobs that died
+    std::int64_t dropped = 0;   ///< jobs whose outcome was drop()
     /// The mean time from due to start, over the started jobs. Empty if the table has no due times.
     std::optional<std::chrono::milliseconds> mean_wait = {};
     /// The longest such time. Empty if `mean_wait` is.

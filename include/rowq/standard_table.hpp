@@ -11,6 +11,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace rowq {
 
@@ -76,5 +77,37 @@ struct StandardTableOptions {
 ROWQ_API Table<void> create_standard_table(
     Broker& broker, const StandardTableOptions& options = {},
     std::chrono::milliseconds lock_timeout = default_lock_timeout);
+
+/// Like create_standard_table(), for a deployment step such as `rowq init`. It always runs the DDL,
+/// so an existing table also gets a missing trigger or index. On PostgreSQL that waits for writers.
+///
+/// @return The statements that add the `kind` column to an older table. rowq does not run them,
+///   because the table works without it. Empty if nothing is missing.
+ROWQ_API std::vector<std::string> init_standard_table(
+    Broker& broker, const StandardTableOptions& options = {},
+    std::chrono::milliseconds lock_timeout = default_lock_timeout);
+
+/// The idempotent statements that set a standard table up. Run the members in this order.
+struct StandardTableSql {
+    std::vector<std::string> control_tables = {}; ///< optional, together with `registration`
+    std::vector<std::string> table = {};          ///< the job table and its indexes
+    std::vector<std::string> registration = {};   ///< see register_table()
+};
+
+/// Returns the SQL of `rowq init --print`, for other migration tools. Does not connect. Thread safe.
+/// @throws Error `invalid_config` as standard_table().
+[[nodiscard]] ROWQ_API StandardTableSql
+standard_table_sql(Broker& broker, const StandardTableOptions& options = {});
+
+/// Describes an existing standard table by its columns and its registration. Only reads. Thread safe.
+///
+/// An unregistered table uses leases if it has `locked_until`, and otherwise row locks.
+///
+/// @param lock_key If not empty, selects the advisory strategy with this key instead.
+/// @return std::nullopt if there is no such table.
+/// @throws Error `schema` if it is not a standard table; `invalid_config` for a `lock_key` on a
+///   table that uses leases; `connect` or `database` if the database fails or refuses.
+[[nodiscard]] ROWQ_API std::optional<Table<void>> open_standard_table(
+    Broker& broker, const std::string& name = "rowq_jobs", const std::string& lock_key = {});
 
 } // namespace rowq

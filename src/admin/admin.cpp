@@ -125,8 +125,9 @@ public:
             throw tables_.invalid("the limit must not be negative");
         // An unset variable in a script must not select nearly every job.
         if (!filter.state && filter.ids.empty() &&
-            (filter.error == "" || filter.queue == "" || filter.search == ""))
-            throw tables_.invalid("an empty error, queue or search needs a state or ids as well");
+            (filter.error == "" || filter.queue == "" || filter.search == "" || filter.kind == ""))
+            throw tables_.invalid(
+                "an empty error, queue, kind or search needs a state or ids as well");
         if (auto checked = tables_.checked(filter)) {
             filter_ = std::move(*checked);
             ids_ = std::exchange(filter_.ids, {});
@@ -134,21 +135,29 @@ public:
     }
 
     std::int64_t retry_now() {
-        require_state("retried (a redrive revives dead ones)", {JobState::delayed});
-        filter_.state = JobState::delayed;
+        require_state(
+            "retried (a redrive revives dead ones)", {JobState::retrying, JobState::scheduled});
+        select_by_default(JobState::retrying);
         if (!tables_.target().table.has(Role::due_at))
-            throw tables_.invalid("the table has no due_at column, so no job is ever delayed");
+            throw tables_.invalid("the table has no due_at column, so every waiting job is due");
         return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
     }
 
     std::int64_t cancel() {
-        require_state("cancelled in bulk", {JobState::due, JobState::delayed});
+        require_waiting("cancelled in bulk");
         const Target& target = tables_.target();
         const auto failure = query::failure_record(
             target.table, sql::failure_limits(target.table_sql()),
             {.time = target.now, .message = cancelled_message});
         inputs_.failure = failure.get();
         return run([&](const sql::JobView& view) { return sql::cancel_statements(view, filter_); });
+    }
+
+    std::int64_t move(const std::string& to) {
+        require_waiting("moved (a redrive moves dead ones)");
+        check_destination(to);
+        return run(
+            [&](const sql::JobView& view) { return sql::move_statements(view, filter_, to); });
     }
 
     std::int64_t remove() {
@@ -158,33 +167,19 @@ public:
     }
 
     std::int64_t redrive(const std::optional<std::string>& to) try {
-        require_state("redriven", {JobState::dead});
-        filter_.state = JobState::dead;
+        require_state("redriven", {JobState::dead, JobState::cancelled});
+        select_by_default(JobState::dead);
         require_dead_jobs();
         const sql::JobView& home = tables_.views().front();
-        if (to && !home.t.has(Role::queue))
-            throw tables_.invalid("the table has no queue column: name no destination queue");
-        if (to && (to->empty() || *to == home.dead_letter_queue))
-            throw tables_.invalid(
-                "the destination must be a queue other than the dead-letter queue");
-        if (to) {
-            const auto problem = preflight::problem_with_destination(
-                tables_.target().database, home.t, home.dead_letter_queue, *to);
-            if (!problem.empty())
-                throw tables_.invalid(fmt::format(
-                    "\"{}\" cannot be the destination, because {}: name another queue", *to,
-                    problem));
-        }
+        if (to) check_destination(*to);
         if (!to && !home.dead_letter_queue.empty() && !home.t.has(Role::errors))
             throw tables_.invalid(
                 "the table has no errors column that records where a dead letter came from: "
                 "name the destination queue");
         inputs_.destination = to.value_or("");
-        const sql::RedriveRules rules{
-            .skips_cancelled = !filter_.error && ids_ && ids_->empty(),
-            .has_destination = to.has_value()};
+
         return run([&](const sql::JobView& view) {
-            return sql::redrive_statements(view, filter_, home.t, rules);
+            return sql::redrive_statements(view, filter_, home.t, to.has_value());
         });
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::duplicate) throw;
@@ -196,11 +191,11 @@ public:
     }
 
     std::int64_t purge(std::chrono::milliseconds age) {
-        require_state("purged", {JobState::done, JobState::dead});
+        require_state("purged", {JobState::done, JobState::dead, JobState::cancelled});
         const JobState state = filter_.state.value_or(JobState::done);
         filter_.state = state;
         const Target& target = tables_.target();
-        if (state == JobState::dead)
+        if (state != JobState::done)
             require_dead_jobs();
         else if (!target.table.keeps_done_jobs())
             throw tables_.invalid(
@@ -213,7 +208,7 @@ public:
                 throw tables_.invalid(fmt::format(
                     "no column tells a job's age; declare {}, locked_at or created_at, "
                     "or pass an age of 0 to delete all {} jobs",
-                    state == JobState::dead ? "failed_at" : "processed_at",
+                    state != JobState::done ? "failed_at" : "processed_at",
                     rowq::to_string(state)));
             const auto since_1970 =
                 std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
@@ -231,6 +226,30 @@ private:
         for (const JobState state : states) names.emplace_back(rowq::to_string(state));
         throw tables_.invalid(
             fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
+    }
+
+    void require_waiting(std::string_view action) const {
+        require_state(
+            action, {JobState::due, JobState::deferred, JobState::scheduled, JobState::retrying});
+    }
+
+    // Jobs that are named by id may be in any state that the action applies to.
+    void select_by_default(JobState state) {
+        if (!filter_.state && ids_ && ids_->empty()) filter_.state = state;
+    }
+
+    void check_destination(const std::string& to) const {
+        const sql::JobView& home = tables_.views().front();
+        if (!home.t.has(Role::queue))
+            throw tables_.invalid("the table has no queue column: name no destination queue");
+        if (to.empty() || !is_text_id(to) || to == home.dead_letter_queue)
+            throw tables_.invalid(
+                "the destination must be a queue other than the dead-letter queue");
+        const auto problem = preflight::problem_with_destination(
+            tables_.target().database, home.t, home.dead_letter_queue, to);
+        if (!problem.empty())
+            throw tables_.invalid(fmt::format(
+                "\"{}\" cannot be the destination, because {}: name another queue", to, problem));
     }
 
     void require_dead_jobs() const {
@@ -336,6 +355,11 @@ std::int64_t Admin::cancel_all(const JobFilter& filter, const BulkOptions& optio
     return admin::BulkActions(*source_, filter, options).cancel();
 }
 
+std::int64_t Admin::move(
+    const JobFilter& filter, const std::string& to, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).move(to);
+}
+
 std::int64_t Admin::remove_all(const JobFilter& filter, const BulkOptions& options) const {
     return admin::BulkActions(*source_, filter, options).remove();
 }
@@ -367,7 +391,7 @@ std::vector<Activity> Admin::activity(
     std::vector<Activity> all;
     for (Timestamp minute = first; minute <= last; minute += minutes(1)) {
         const auto& c = counted[minute];
-        all.push_back({minute, c.started, c.succeeded, c.retried, c.dead});
+        all.push_back({minute, c.started, c.succeeded, c.retried, c.dead, c.dropped});
         if (c.waits == 0) continue;
         all.back().mean_wait = milliseconds(c.total_wait_ms / c.waits);
         all.back().max_wait = milliseconds(c.max_wait_ms);

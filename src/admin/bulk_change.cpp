@@ -164,7 +164,7 @@ std::int64_t BulkChange::change_batch(
         }
         changed = 0;
         for (auto& [destination, group] : by_destination) {
-            if (statements.changes_due_jobs)
+            if (statements.changes_waiting_jobs)
                 group = guard.unclaimed(transaction, group, inputs_.now);
             if (group.empty()) continue;
             const auto& steps = destination.empty() ? statements.change : statements.move;

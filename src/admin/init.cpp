@@ -4,10 +4,12 @@
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
+#include "db/sqlite/url.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "sql/unique_keys.hpp"
 
 #include <rowq/broker.hpp>
+#include <rowq/database.hpp>
 #include <rowq/error.hpp>
 #include <rowq/standard_table.hpp>
 #include <rowq/text.hpp>
@@ -15,6 +17,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace rowq::detail::admin {
 
@@ -142,20 +145,6 @@ InitResult finish_init(
     return result;
 }
 
-std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions& options) {
-    const control::Schema schema(database, options.table);
-    const auto settings = control::registration_of(TableSpec(sql::init_description(options)));
-    auto statements = control::migration_sql(schema);
-    statements.push_back(schema.statements().delete_registration_if_dropped());
-    if (options.strategy == ClaimStrategy::advisory && options.lock_key.empty())
-        statements.push_back(schema.statements().insert_own_lock_key_if_new());
-    for (auto& statement : sql::dialect_for(database.kind()).init_ddl(options))
-        statements.push_back(std::move(statement));
-    statements.push_back(schema.statements().insert_registration(settings, false));
-    if (options.unique_keys) statements.push_back(schema.statements().register_unique_keys());
-    return statements;
-}
-
 } // namespace rowq::detail::admin
 
 // The public functions that create and register tables.
@@ -192,6 +181,31 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .unique_keys = options.unique_keys};
 }
 
+Table<void> table_of(const detail::sql::InitOptions& options) {
+    return detail::Access::make<Table<void>>(detail::sql::init_description(options));
+}
+
+// Returns the options that describe the table as it is.
+detail::sql::InitOptions set_up_table(
+    Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout,
+    bool repeats_ddl) {
+    const auto wanted = to_init_options(options);
+    static_cast<void>(detail::sql::init_description(wanted)); // validates before connecting
+    const auto database = detail::database_of(broker).lock();
+    if (options.distributed && database->kind() != detail::db::Kind::postgres)
+        throw Error(ErrorCode::invalid_config, "a distributed table needs PostgreSQL with Citus")
+            .at(options.name, "");
+    // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
+    const bool is_new =
+        (repeats_ddl || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
+        detail::admin::init(*database, wanted, lock_timeout);
+    const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
+    const auto observer = detail::observer_of(broker).lock();
+    if (observer && !result.warning.empty())
+        observer->on({.kind = Event::Kind::warning, .table = options.name, .text = result.warning});
+    return result.existing;
+}
+
 // The broker owns the database, and outlives the call that uses the result.
 detail::control::Schema control_schema(
     Broker& broker, std::string_view table,
@@ -202,26 +216,110 @@ detail::control::Schema control_schema(
 } // namespace
 
 Table<void> standard_table(const StandardTableOptions& options) {
-    return detail::Access::make<Table<void>>(
-        detail::sql::init_description(to_init_options(options)));
+    return table_of(to_init_options(options));
 }
 
 Table<void> create_standard_table(
     Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout) {
+    return table_of(set_up_table(broker, options, lock_timeout, false));
+}
+
+std::vector<std::string> init_standard_table(
+    Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout) {
+    const auto existing = set_up_table(broker, options, lock_timeout, true);
+    if (std::ranges::count(existing.omitted_roles, Role::kind) == 0) return {};
+    const auto& dialect = detail::sql::dialect_for(detail::database_of(broker).lock()->kind());
+    return {detail::sql::add_kind_column_ddl(dialect, options.name)};
+}
+
+StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& options) {
     const auto wanted = to_init_options(options);
-    static_cast<void>(detail::sql::init_description(wanted)); // validates before connecting
-    const auto database = detail::database_of(broker).lock();
-    if (options.distributed && database->kind() != detail::db::Kind::postgres)
-        throw Error(ErrorCode::invalid_config, "a distributed table needs PostgreSQL with Citus")
-            .at(options.name, "");
-    // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
-    const bool is_new = !detail::admin::is_initialized(*database, wanted, lock_timeout) &&
-                        detail::admin::init(*database, wanted, lock_timeout);
-    const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
-    const auto observer = detail::observer_of(broker).lock();
-    if (observer && !result.warning.empty())
-        observer->on({.kind = Event::Kind::warning, .table = options.name, .text = result.warning});
-    return detail::Access::make<Table<void>>(detail::sql::init_description(result.existing));
+    const auto schema = control_schema(broker, options.name);
+    const auto& control = schema.statements();
+    const auto settings =
+        detail::control::registration_of(detail::TableSpec(detail::sql::init_description(wanted)));
+    StandardTableSql sql{
+        detail::control::migration_sql(schema),
+        control.dialect().init_ddl(wanted),
+        {control.insert_registration(settings, false)}};
+    sql.control_tables.push_back(control.delete_registration_if_dropped());
+    if (options.claim == ClaimStrategy::advisory && options.lock_key.empty())
+        sql.control_tables.push_back(control.insert_own_lock_key_if_new());
+    if (options.unique_keys) sql.registration.push_back(control.register_unique_keys());
+    return sql;
+}
+
+std::optional<Table<void>> open_standard_table(
+    Broker& broker, const std::string& name, const std::string& lock_key) {
+    detail::sql::InitOptions options{.table = name, .strategy = ClaimStrategy::row_lock};
+    const auto catalog = detail::admin::read_columns(
+        *detail::database_of(broker).lock(),
+        detail::TableSpec(detail::sql::init_description(options)));
+    if (catalog.columns.empty()) return std::nullopt;
+    if (catalog.find("retry_after") == nullptr && catalog.find("attempt") == nullptr)
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "{0} was not created by \"rowq init\": it has no column \"retry_after\"; "
+                "pass --config with a file that describes it, which \"rowq adopt {1}\" prints",
+                name, shell_operand(name)));
+    const bool has_lease = catalog.find("locked_until") != nullptr;
+    auto schema = control_schema(broker, name);
+    const auto registered = detail::control::look_up_registration(schema).registration;
+    // If the table has lost its lease column, other commands still work and a broker refuses it.
+    const auto strategy = detail::control::parse_claim(registered ? registered->claim : "");
+    if (registered && strategy && (has_lease || strategy != ClaimStrategy::lease)) {
+        options.strategy = *strategy;
+        options.lock_key = registered->lock_key;
+        options.order = registered->order.value_or(options.order);
+    } else if (has_lease) {
+        options.strategy = ClaimStrategy::lease;
+    }
+    if (!lock_key.empty() && options.strategy == ClaimStrategy::lease)
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "{} uses the lease strategy, which has no lock key; leave the key out, or {}", name,
+                registered ? fmt::format(
+                                 "stop the table's workers and run \"{}\"",
+                                 detail::control::replace_command(name, {"advisory", lock_key}))
+                           : "create the table with rowq init --claim advisory"));
+    if (!lock_key.empty()) {
+        options.strategy = ClaimStrategy::advisory;
+        options.lock_key = lock_key;
+        options.order = Ordering::key_local;
+    }
+    return table_of(detail::sql::with_existing_columns(options, catalog));
+}
+
+DatabaseInfo database_info(std::string_view url) {
+    using detail::db::Kind;
+    const auto database = detail::db::open_database(url, {});
+    DatabaseInfo info{
+        database->kind() == Kind::postgres ? DatabaseInfo::Driver::postgres
+                                           : DatabaseInfo::Driver::mysql,
+        database->name()};
+#if ROWQ_WITH_SQLITE
+    if (database->kind() == Kind::sqlite) {
+        const auto parsed = detail::db::parse_sqlite_url(url);
+        info.driver = DatabaseInfo::Driver::sqlite;
+        info.file = parsed.path;
+        info.read_only = parsed.mode == detail::db::SqliteMode::read_only;
+    }
+#endif
+    return info;
+}
+
+std::vector<std::vector<Value>> run_sql(Broker& broker, const std::string& statement) {
+    const detail::db::Query query(statement);
+    const auto results =
+        detail::database_of(broker).lock()->write(std::array{detail::db::Call{&query, {}}});
+    std::vector<std::vector<Value>> rows;
+    for (std::size_t i = 0; i < results.back().rows(); ++i) {
+        const auto row = results.back().row(i);
+        rows.emplace_back(row.begin(), row.end());
+    }
+    return rows;
 }
 
 MigrateResult migrate(Broker& broker, const MigrateOptions& options) {
@@ -238,6 +336,26 @@ void register_table(Broker& broker, const AnyTable& table, const RegisterOptions
     detail::control::register_table(
         schema, detail::TableSpec(detail::Access::description(table)), options);
 }
+
+void register_table(
+    Broker& broker, std::string_view table, const Registration& settings,
+    const RegisterOptions& options) {
+    const auto claim = detail::control::parse_claim(settings.claim);
+    if (!claim)
+        throw Error(
+            ErrorCode::invalid_config, "the claim strategy must be lease, row-lock or advisory")
+            .at(table, "");
+    auto schema = control_schema(broker, table);
+    StandardTableOptions like{
+        std::string(table), *claim, settings.lock_key,
+        settings.order.value_or(Ordering::key_local)};
+    // Replacing a registration requires that the table's workers have been stopped.
+    if (claim == ClaimStrategy::advisory && like.lock_key.empty())
+        like.lock_key = detail::control::default_lock_key(schema, options.replace);
+    register_table(broker, standard_table(like), options);
+}
+
+std::string to_string(const Registration& settings) { return detail::control::summary(settings); }
 
 bool unregister_table(Broker& broker, std::string_view table) {
     auto schema = control_schema(broker, table);

@@ -32,8 +32,4 @@ struct InitResult {
     db::Database& database, const sql::InitOptions& options, bool is_new,
     std::chrono::milliseconds lock_timeout);
 
-// The statements that create the control tables and the table, and register it. Does not connect.
-[[nodiscard]] std::vector<std::string> init_sql(
-    db::Database& database, const sql::InitOptions& options);
-
 } // namespace rowq::detail::admin

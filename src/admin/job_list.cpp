@@ -39,7 +39,7 @@ std::vector<RecordedFailure> read_failure_history(const Value& column) {
 std::optional<std::int64_t> shown_attempt(
     const sql::JobView& view, const JobInfo& job, const Value& column) {
     const TableSpec& table = view.t.table;
-    const bool dead = job.state == JobState::dead;
+    const bool dead = sql::base_state(job.state) == JobState::dead;
     const bool moved = dead && view.has_dead_letters() && job.queue == view.dead_letter_queue;
     const auto stored = as_integer(column);
     if (dead && (moved || !stored) && !job.errors.empty()) return job.errors.back().attempt;
@@ -57,8 +57,7 @@ JobInfo read_job_info(
     job.id = query::decode_id(statement, row[0]);
     job.queue = as_text(row[1]).value_or("");
     job.state = read_job_state(row[2]).value_or(JobState::other);
-    if (job.state != JobState::done && job.state != JobState::dead)
-        job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
+    if (!is_finished(job.state)) job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
     job.payload = as_text(row[5]);
     job.errors = read_failure_history(row[7]);
     if (auto error = as_text(row[6]); error && !error->empty())

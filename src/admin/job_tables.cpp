@@ -73,14 +73,17 @@ JobTables::JobTables(Target target)
 }
 
 std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
-    for (const auto* text : {&filter.queue, &filter.error, &filter.search}) {
+    for (const auto* text : {&filter.queue, &filter.error, &filter.search, &filter.kind}) {
         if (*text && (!is_utf8(**text) || (*text)->find('\0') != std::string::npos))
-            throw invalid("a filter's queue, error and search must be UTF-8 without zero bytes");
+            throw invalid(
+                "a filter's queue, kind, error and search must be UTF-8 without zero bytes");
     }
     if (filter.queue && !target_.table.has(Role::queue)) {
         if (!filter.queue->empty()) throw invalid("the table has no queue column: name no queue");
         filter.queue.reset();
     }
+    if (filter.kind && !target_.table.has(Role::kind))
+        throw invalid("the table has no kind column: name no kind");
     if (filter.search == "") filter.search.reset();
     if (filter.ids.empty()) return filter;
     std::set<Id> ids;
@@ -131,7 +134,9 @@ TableInfo table_info(const JobTables& tables) {
         .has_dead_state = table.has_dead_state(),
         .keeps_done_jobs = table.keeps_done_jobs(),
         .records_errors = table.records_failures(),
-        .has_control_tables = tables.live().available};
+        .has_control_tables = tables.live().available,
+        .has_kinds = table.has(Role::kind),
+        .has_unique_keys = table.has(Role::unique_key)};
 }
 
 std::optional<JobState> read_job_state(const Value& value) {

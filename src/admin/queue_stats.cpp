@@ -10,18 +10,23 @@
 #include <array>
 #include <map>
 #include <set>
+#include <tuple>
 
 namespace rowq::detail::admin {
 
 namespace {
 
-struct QueueCounts {
-    std::array<Count, 6> counts = {};
+struct StateCounts {
+    std::array<Count, counted_states.size() + 1> counts = {};
     std::optional<Timestamp> oldest_due = {};
 
     [[nodiscard]] Count& operator[](JobState state) {
         return counts.at(static_cast<std::size_t>(state));
     }
+};
+
+struct QueueCounts : StateCounts {
+    std::map<std::string, StateCounts> kinds;
 };
 
 struct JobCounts {
@@ -45,6 +50,10 @@ std::int64_t counted_rows(const db::Result& result) {
     std::int64_t rows = 0;
     for (std::size_t i = 0; i < result.rows(); ++i) rows += as_integer(result.at(i, 2)).value_or(0);
     return rows;
+}
+
+std::string kind_at(const db::Result& result, std::size_t row) {
+    return as_text(result.at(row, 5)).value_or("");
 }
 
 class JobCounter {
@@ -126,9 +135,11 @@ private:
                 mark_all_inexact(*part.scan, part.states, {});
         }
         for (const auto& [key, estimate] : estimates) {
-            Count& count = counts_.queues[key.first][key.second];
-            if (count.accuracy == Count::Accuracy::at_least && estimate > count.value)
-                count = {estimate, Count::Accuracy::estimate};
+            const auto& [name, kind, state] = key;
+            QueueCounts& queue = counts_.queues[name];
+            if (queue[state].accuracy == Count::Accuracy::exact) continue;
+            Count& count = kind.empty() ? queue[state] : queue.kinds[kind][state];
+            if (estimate > count.value) count = {estimate, Count::Accuracy::estimate};
         }
     }
 
@@ -146,7 +157,7 @@ private:
         if (scan.sorts_by_priority()) groups = split_by_priority(scan, std::move(groups));
         const Value now = view_.t.table.time(Role::due_at).encode(tables_.target().now);
         auto past = scan.states, future = scan.states;
-        std::erase(past, JobState::delayed);
+        std::erase(past, JobState::scheduled);
         std::erase(future, JobState::due);
         std::erase(future, JobState::running);
         for (const auto& group : groups) {
@@ -224,14 +235,16 @@ private:
     // order, so the rows after a run of waiting jobs are waiting too.
     bool extend_count(Part& part, std::int64_t rows) const {
         const bool mixed = std::ranges::count(part.states, JobState::due) > 0 &&
-                           std::ranges::count(part.states, JobState::delayed) > 0;
+                           std::ranges::count(part.states, JobState::scheduled) > 0;
         const bool one_queue = part.has_one_queue() || !view_.t.has(Role::queue);
         if (mixed || !one_queue || !part.scan->member.empty() || !view_.t.table.condition().empty())
             return false;
         for (std::size_t i = 0; i < part.result.rows(); ++i) {
             const auto count = as_integer(part.result.at(i, 2)).value_or(0);
-            if (read_job_state(part.result.at(i, 1)) == JobState::running || 2 * count < part.limit)
-                continue;
+            const auto state = read_job_state(part.result.at(i, 1)).value_or(JobState::other);
+            if (state == JobState::running || 2 * count < part.limit) continue;
+            if (sql::substate_of(view_, sql::base_state(state)) || !kind_at(part.result, i).empty())
+                return false;
             part.result.at(i, 2) = count + rows - part.limit;
             return true;
         }
@@ -258,7 +271,8 @@ private:
     static bool is_capped(const Part& part) { return counted_rows(part.result) >= part.limit; }
 
     // Counts the jobs in evenly spaced ranges of integer ids, and extrapolates.
-    using Estimates = std::map<std::pair<std::string, JobState>, std::int64_t>;
+    // The key is a queue, a kind or "" for the whole queue, and a state.
+    using Estimates = std::map<std::tuple<std::string, std::string, JobState>, std::int64_t>;
     Estimates sample() {
         const auto* id = view_.t.find(Role::id);
         if (id == nullptr || !sql::is_integer(*id)) return {};
@@ -276,20 +290,24 @@ private:
             statements.push_back(sql::select_job_counts(view_, rows, {}, {}));
         }
         Estimates estimates;
-        std::map<Estimates::key_type, int> hits;
-        for (const auto& result : tables_.read_all(statements)) {
+        std::map<Estimates::key_type, std::set<const db::Result*>> hits;
+        const auto results = tables_.read_all(statements);
+        for (const auto& result : results) {
             for (std::size_t i = 0; i < result.rows(); ++i) {
                 const auto state = read_job_state(result.at(i, 1));
                 if (!state || state == JobState::running) continue;
-                const std::pair key(queue_name(result.at(i, 0)), *state);
-                estimates[key] += as_integer(result.at(i, 2)).value_or(0);
-                ++hits[key];
+                for (const auto& kind : std::set{std::string(), kind_at(result, i)}) {
+                    const std::tuple key(queue_name(result.at(i, 0)), kind, *state);
+                    estimates[key] += as_integer(result.at(i, 2)).value_or(0);
+                    hits[key].insert(&result);
+                }
             }
         }
-        std::erase_if(
-            estimates, [&](const auto& each) { return hits[each.first] < min_sample_hits; });
+        std::erase_if(estimates, [&](const auto& each) {
+            return std::ssize(hits[each.first]) < min_sample_hits;
+        });
         for (auto& [key, rows] : estimates) {
-            counts_.queues.try_emplace(key.first);
+            counts_.queues.try_emplace(std::get<0>(key));
             rows = rounded_estimate(
                 rows * (stride / ids_per_sample) +
                 rows * (stride % ids_per_sample) / ids_per_sample);
@@ -298,18 +316,24 @@ private:
     }
 
     void add(const db::Result& result) {
-        const TableSpec& table = view_.t.table;
         for (std::size_t i = 0; i < result.rows(); ++i) {
             const auto state = read_job_state(result.at(i, 1));
             if (!state) continue;
             QueueCounts& queue = counts_.queues[queue_name(result.at(i, 0))];
-            queue[*state].value += as_integer(result.at(i, 2)).value_or(0);
-            if (state != JobState::due) continue;
-            for (const auto& time :
-                 {table.time(Role::due_at).decode(result.at(i, 3)),
-                  table.time(Role::created_at).decode(result.at(i, 4))}) {
-                if (time && (!queue.oldest_due || time < queue.oldest_due)) queue.oldest_due = time;
-            }
+            add_row(queue, *state, result.row(i));
+            if (const auto kind = kind_at(result, i); !kind.empty())
+                add_row(queue.kinds[kind], *state, result.row(i));
+        }
+    }
+
+    void add_row(StateCounts& sum, JobState state, std::span<const Value> row) const {
+        sum[state].value += as_integer(row[2]).value_or(0);
+        if (state != JobState::due) return;
+        const TableSpec& table = view_.t.table;
+        for (const auto& time :
+             {table.time(Role::due_at).decode(row[3]),
+              table.time(Role::created_at).decode(row[4])}) {
+            if (time && (!sum.oldest_due || time < sum.oldest_due)) sum.oldest_due = time;
         }
     }
 
@@ -318,12 +342,14 @@ private:
         // Waiting jobs are dead in the dead-letter queue, and only there.
         if (!view_.dead_letter_queue.empty() && queue == view_.dead_letter_queue) {
             std::erase(states, JobState::due);
-            std::erase(states, JobState::delayed);
+            std::erase(states, JobState::scheduled);
         } else if (scan.index != nullptr && scan.may_hold(JobState::due)) {
             std::erase(states, JobState::dead);
         }
-        for (const JobState state : states)
-            counts_.queues[queue][state].accuracy = Count::Accuracy::at_least;
+        for (const JobState base : states) {
+            for (const JobState state : {base, sql::substate_of(view_, base).value_or(base)})
+                counts_.queues[queue][state].accuracy = Count::Accuracy::at_least;
+        }
     }
 
     void mark_all_inexact(
@@ -359,6 +385,7 @@ JobCounts count_jobs(
 }
 
 constexpr std::int64_t max_listed_queues = 1'000;
+constexpr std::size_t max_listed_kinds = 100; // per queue
 
 // The queues that are listed even if they have no jobs.
 std::vector<std::string> queues_in_use(const JobTables& tables) {
@@ -386,14 +413,18 @@ std::size_t handlers_of_queue(const LiveState& live, const std::string& queue) {
     return handlers;
 }
 
-QueueStats stats_of_queue(const JobTables& tables, const std::string& name, QueueCounts& counts) {
+QueueStats stats_of_queue(
+    const JobTables& tables, const std::string& name, QueueCounts& counts, bool all_kinds) {
     const LiveState& live = tables.live();
     QueueStats queue{
         .queue = name,
         .due = counts[JobState::due],
-        .delayed = counts[JobState::delayed],
+        .deferred = counts[JobState::deferred],
+        .scheduled = counts[JobState::scheduled],
+        .retrying = counts[JobState::retrying],
         .done = counts[JobState::done],
         .dead = counts[JobState::dead],
+        .cancelled = counts[JobState::cancelled],
         .oldest_due = counts.oldest_due,
         .paused = live.pause_of(name) != nullptr};
     Count running = counts[JobState::running];
@@ -407,6 +438,17 @@ QueueStats stats_of_queue(const JobTables& tables, const std::string& name, Queu
     }
     if (live.available || sql::records_state(tables.target().table, sql::RowState::running))
         queue.running = running;
+    for (auto& [kind, of_kind] : counts.kinds) {
+        if (!all_kinds && queue.kinds.size() == max_listed_kinds) break;
+        queue.kinds.push_back({.kind = kind, .oldest_due = of_kind.oldest_due});
+        for (const JobState state : counted_states) {
+            const auto total = queue.count(state);
+            if (!total) continue;
+            Count& count = queue.kinds.back().jobs[state] = of_kind[state];
+            if (*total != Count{counts[state].value})
+                count.accuracy = std::max(count.accuracy, Count::Accuracy::at_least);
+        }
+    }
     return queue;
 }
 
@@ -417,11 +459,15 @@ TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
     auto counts = count_jobs(tables, tables.views().front(), in_use, options.exact);
     if (tables.views().size() > 1) {
         auto dead_letters = count_jobs(tables, tables.views().back(), in_use, options.exact);
-        for (const JobState state : {JobState::running, JobState::done, JobState::dead}) {
-            Count& sum = counts.queues[""][state];
-            const Count more = dead_letters.queues[""][state];
-            sum = {sum.value + more.value, std::max(sum.accuracy, more.accuracy)};
-        }
+        const auto add = [](StateCounts& sum, StateCounts& more) {
+            for (const JobState state : counted_states)
+                sum[state] = {
+                    sum[state].value + more[state].value,
+                    std::max(sum[state].accuracy, more[state].accuracy)};
+        };
+        add(counts.queues[""], dead_letters.queues[""]);
+        for (auto& [kind, more] : dead_letters.queues[""].kinds)
+            add(counts.queues[""].kinds[kind], more);
     }
     TableStats stats{
         .now = tables.target().now,
@@ -431,7 +477,7 @@ TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
     for (auto& [name, queue] : counts.queues) {
         if (options.exact || std::ssize(stats.queues) < max_listed_queues ||
             std::ranges::binary_search(in_use, name))
-            stats.queues.push_back(stats_of_queue(tables, name, queue));
+            stats.queues.push_back(stats_of_queue(tables, name, queue, options.exact));
         else
             stats.more_queues = true;
     }
@@ -439,3 +485,22 @@ TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
 }
 
 } // namespace rowq::detail::admin
+
+namespace rowq {
+
+std::optional<Count> QueueStats::count(JobState state) const noexcept {
+    switch (state) {
+    case JobState::due: return due;
+    case JobState::deferred: return deferred;
+    case JobState::scheduled: return scheduled;
+    case JobState::retrying: return retrying;
+    case JobState::running: return running;
+    case JobState::done: return done;
+    case JobState::dead: return dead;
+    case JobState::cancelled: return cancelled;
+    case JobState::other: break;
+    }
+    return std::nullopt;
+}
+
+} // namespace rowq

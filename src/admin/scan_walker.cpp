@@ -184,7 +184,7 @@ ScanWalker::ScanWalker(
       view_(view),
       scan_(scan),
       condition_(std::move(condition)),
-      state_(state),
+      state_(state ? std::optional(sql::base_state(*state)) : std::nullopt),
       position_{start.step} {
     seek(std::move(start.key), start.inclusive);
 }
@@ -274,7 +274,7 @@ void ScanWalker::name_queues() {
 
 // Moves past the rows after the last of `rows` that cannot be in the wanted state, if there are any.
 bool ScanWalker::skip_ahead(const db::Result& rows) {
-    if (state_ != JobState::due && state_ != JobState::delayed && state_ != JobState::running)
+    if (state_ != JobState::due && state_ != JobState::scheduled && state_ != JobState::running)
         return false;
     const std::size_t last = rows.rows() - 1;
     if (scan_.by_queue && state_ != JobState::running && !view_.dead_letter_queue.empty() &&
@@ -296,7 +296,7 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         return walked_key_of(rows, rows.rows() - max_lease_depth, group.size()) == group;
     };
 
-    if (state_ == JobState::delayed) {
+    if (state_ == JobState::scheduled) {
         if (future) return false;
         if (!(undated && nulls_follow))
             group.push_back(view_.t.table.time(Role::due_at).encode(tables_.target().now));

@@ -131,8 +131,9 @@ sql::Catalog require_table(db::Database& database, const TableSpec& table) {
     throw Error(ErrorCode::schema, text).at(table.name(), "");
 }
 
-sql::Catalog checked_columns(db::Database& database, const TableSpec& table) {
+sql::Catalog checked_columns(db::Database& database, TableSpec table) {
     auto catalog = require_table(database, table);
+    table.omit_missing_columns(catalog);
     check_described_columns(sql::dialect_for(database.kind()), table, catalog);
     return catalog;
 }

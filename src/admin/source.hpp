@@ -79,7 +79,7 @@ private:
 sql::Catalog require_table(db::Database& database, const TableSpec& table);
 
 // Returns the table's columns. Throws like checked_table().
-[[nodiscard]] sql::Catalog checked_columns(db::Database& database, const TableSpec& table);
+[[nodiscard]] sql::Catalog checked_columns(db::Database& database, TableSpec table);
 
 // Returns `table` adapted to the types of its columns. Throws the errors that a subscription would
 // get for missing or unsuitable columns. `catalog` is the result of require_table().

@@ -92,7 +92,7 @@ void Retention::Pruner::check() const {
 }
 
 sql::JobView Retention::Pruner::view() const {
-    return {{queue_.dialect, consumer_.config().table}};
+    return {.t = {queue_.dialect, consumer_.config().table}, .cancelled_as_dead = true};
 }
 
 Retention::Pruner::Duration Retention::Pruner::interval() const noexcept {

@@ -24,7 +24,8 @@ void Reporter::report(Event event, const Job* job) const {
 
 void Reporter::count(const Event& event) const {
     const std::lock_guard lock(mutex_);
-    if (event.outcome == ack() || event.outcome == drop()) ++counters_.succeeded;
+    if (event.outcome == ack()) ++counters_.succeeded;
+    if (event.outcome == drop()) ++counters_.dropped;
     if (event.outcome && is_retry(*event.outcome)) ++counters_.retried;
     if (event.outcome == dead_letter()) ++counters_.dead;
     if (event.kind != Event::Kind::started) return;

@@ -140,8 +140,7 @@ JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t 
     const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));
     if (state == JobState::running && as_bool(row.at(0, leased_column)) == true)
         job.result = CancelResult::requested;
-    if (effect_ != Effect::remove && (state == JobState::done || state == JobState::dead))
-        job.result = CancelResult::finished;
+    if (effect_ != Effect::remove && is_finished(state)) job.result = CancelResult::finished;
     return job;
 }
 

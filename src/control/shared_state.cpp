@@ -116,6 +116,7 @@ Counters& Counters::operator+=(const Counters& other) noexcept {
     succeeded += other.succeeded;
     retried += other.retried;
     dead += other.dead;
+    dropped += other.dropped;
     waits += other.waits;
     total_wait_ms += other.total_wait_ms;
     max_wait_ms = std::max(max_wait_ms, other.max_wait_ms);
@@ -341,7 +342,10 @@ std::map<Timestamp, Counters> SharedState::counters(
             return std::clamp<std::int64_t>(
                 integer_at(rows, i, column), 0, max_stored_milliseconds);
         };
-        minutes[time_at(rows, i, 0)] = {at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
+        const auto time = time_at(rows, i, 0);
+        const Timestamp minute = std::chrono::floor<std::chrono::minutes>(time);
+        if (time == minute) minutes[minute] += {at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
+        if (time == minute + sql::drop_counter_offset) minutes[minute].dropped = at(2);
     }
     return minutes;
 }
@@ -359,10 +363,13 @@ std::int64_t SharedState::write(const std::vector<db::Call>& calls) const {
 void SharedState::write_with_counters(db::Call call, const CountersByQueue& counters) const {
     std::vector<db::Call> calls;
     calls.push_back(std::move(call));
-    for (const auto& [queue, c] : counters)
+    for (const auto& [queue, c] : counters) {
         calls.push_back(db::make_call(
             sql_.add_counters, {counter_key(queue), c.started, c.succeeded, c.retried, c.dead,
                                 c.waits, c.total_wait_ms, c.max_wait_ms}));
+        if (c.dropped > 0)
+            calls.push_back(db::make_call(sql_.add_drops, {counter_key(queue), c.dropped}));
+    }
     database_.write(calls, limits_);
 }
 

@@ -57,6 +57,7 @@ struct Counters {
     std::int64_t waits = 0; // started jobs with a known wait time
     std::int64_t total_wait_ms = 0;
     std::int64_t max_wait_ms = 0;
+    std::int64_t dropped = 0;
 
     bool operator==(const Counters&) const = default;
     Counters& operator+=(const Counters& other) noexcept;

@@ -7,6 +7,7 @@
 #include "cron/definition.hpp"
 #include "query/bind.hpp"
 #include "sql/column_types.hpp"
+#include "sql/job_view.hpp"
 #include "sql/schedules.hpp"
 
 #include <rowq/job_info.hpp>
@@ -140,9 +141,8 @@ bool ScheduledJobs::last_is_unfinished(
     const auto row = std::move(database_.read({&call, 1}, limits_).front());
     if (row.rows() == 0) return false;
     const auto state = static_cast<JobState>(as_integer(row.at(0, 0)).value_or(0));
-    if (state != JobState::due && state != JobState::delayed && state != JobState::running)
-        return false;
-    if (state == JobState::delayed && info.last_run > database_now) return false;
+    if (!is_waiting(state) && state != JobState::running) return false;
+    if (sql::base_state(state) == JobState::scheduled && info.last_run > database_now) return false;
     if (!table_.has(Role::headers))
         return sql::value_kind(*t.find(Role::payload)) == ValueKind::json ||
                as_text(row.at(0, 2)) == schedule.payload;

@@ -224,9 +224,6 @@ public:
     // SQLite's substitute for row and advisory locks. Null on other databases.
     [[nodiscard]] virtual FileLocks* file_locks() noexcept { return nullptr; }
 
-    // Reduces the page cache of an embedded database, for a process that only appends rows.
-    virtual void shrink_cache() {}
-
     // Grows the pool to this many connections; called before the broker starts. Never shrinks.
     virtual void reserve(std::size_t connections) = 0;
 

@@ -20,7 +20,10 @@ void add_queue(QueueStats& sum, const QueueStats& queue) {
         (sum.due.value == 0 || (queue.due.value > 0 && queue.workers < sum.workers)))
         sum.workers = queue.workers;
     add_count(sum.due, queue.due);
-    add_count(sum.delayed, queue.delayed);
+    add_count(sum.deferred, queue.deferred);
+    add_count(sum.scheduled, queue.scheduled);
+    add_count(sum.retrying, queue.retrying);
+    add_count(sum.cancelled, queue.cancelled);
     add_count(sum.done, queue.done);
     add_count(sum.dead, queue.dead);
     if (queue.running)
@@ -40,11 +43,9 @@ void collect_queue(
             {"rowq_queue_jobs_inexact", "1 if rowq_queue_jobs is a lower bound or an estimate."},
             of_state, incomplete || jobs.accuracy != Count::Accuracy::exact);
     };
-    count(JobState::due, queue.due);
-    count(JobState::delayed, queue.delayed);
-    if (queue.running) count(JobState::running, *queue.running);
-    count(JobState::done, queue.done);
-    count(JobState::dead, queue.dead);
+    for (const JobState state : counted_states) {
+        if (const auto jobs = queue.count(state)) count(state, *jobs);
+    }
     if (queue.oldest_due || (queue.due.value == 0 && !incomplete))
         families.gauge(
             {"rowq_queue_oldest_due_seconds", "How long the oldest due job has waited."}, labels,

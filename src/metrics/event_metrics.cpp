@@ -64,6 +64,10 @@ constexpr std::array counted_events{
         {"rowq_leases_lost_total", "Jobs that lost their lease or lock and may run twice."}},
     CountedEvent{Event::Kind::error, errors_metric}};
 
+// Publishers choose the kinds, so a subscription may meet any number of them.
+constexpr std::size_t max_labelled_kinds = 50;
+constexpr std::string_view other_kinds = "(other)";
+
 constexpr std::size_t outcome_kinds = static_cast<std::size_t>(Outcome::Kind::snooze) + 1;
 
 prometheus::Histogram::BucketBoundaries job_buckets() {
@@ -76,11 +80,15 @@ void observe(prometheus::Histogram& histogram, std::optional<std::chrono::micros
 
 } // namespace
 
-// All series exist from a subscription's first event on, so that rate() sees their first increase.
+// All series exist from the first event of their subscription and kind on, so that rate() sees
+// their first increase.
 class EventMetrics::Series {
 public:
-    Series(std::string_view table, std::string_view subscription)
-        : labels_{{"table", label_value(table)}, {"queue", label_value(subscription)}} {}
+    Series(std::string_view table, std::string_view subscription, std::string_view kind)
+        : labels_{{"table", label_value(table)}, {"queue", label_value(subscription)}},
+          has_kind_(!kind.empty()) {
+        if (has_kind_) labels_.push_back({"kind", label_value(kind)});
+    }
 
     void record(const Event& event) {
         if (event.kind == Event::Kind::claimed) observe(claim_, event.claim_time);
@@ -101,14 +109,17 @@ public:
                 {"rowq_jobs_settled_total", "Outcomes that were committed."},
                 with_label(labels_, "outcome", to_string(static_cast<Outcome::Kind>(i))),
                 settled_[i].Value());
-        for (std::size_t i = 0; i < counted_events.size(); ++i)
-            families.counter(counted_events[i].metric, labels_, counts_[i].Value());
+        for (std::size_t i = 0; i < counted_events.size(); ++i) {
+            if (!has_kind_ || counted_events[i].kind != Event::Kind::error)
+                families.counter(counted_events[i].metric, labels_, counts_[i].Value());
+        }
         families.histogram(
             {"rowq_job_wait_seconds", "Time from when a job was due until its handler started."},
             labels_, wait_.Collect().histogram);
         families.histogram(
             {"rowq_job_run_seconds", "Time from the start of a handler until its outcome."},
             labels_, run_.Collect().histogram);
+        if (has_kind_) return;
         families.histogram(
             {"rowq_claim_seconds", "Duration of the claims that found jobs."}, labels_,
             claim_.Collect().histogram);
@@ -116,6 +127,7 @@ public:
 
 private:
     Labels labels_;
+    bool has_kind_;
     std::array<prometheus::Counter, outcome_kinds> settled_;
     std::array<prometheus::Counter, counted_events.size()> counts_;
     prometheus::Histogram wait_{job_buckets()};
@@ -134,7 +146,9 @@ void EventMetrics::record(const Event& event) {
     else if (event.kind == Event::Kind::pruned)
         count_by_text(event, event.subscription);
     else if (!event.table.empty())
-        series_of(event.table, event.subscription).record(event);
+        series_of(
+            event.table, event.subscription, event.kind == Event::Kind::error ? "" : event.job_kind)
+            .record(event);
     else if (event.kind == Event::Kind::error)
         broker_errors_.Increment();
 }
@@ -146,24 +160,34 @@ void EventMetrics::count_by_text(const Event& event, std::string_view queue) {
 }
 
 EventMetrics::Series& EventMetrics::series_of(
-    std::string_view table, std::string_view subscription) {
+    std::string_view table, std::string_view subscription, std::string_view kind) {
+    const auto label_among = [&](const auto& kinds) {
+        const bool is_full = kinds.size() - kinds.count("") >= max_labelled_kinds;
+        return is_full && !kind.empty() && !kinds.contains(kind) ? other_kinds : kind;
+    };
     {
         const std::shared_lock lock(mutex_);
         if (const auto of_table = series_.find(table); of_table != series_.end()) {
-            const auto found = of_table->second.find(subscription);
-            if (found != of_table->second.end()) return *found->second;
+            if (const auto kinds = of_table->second.find(subscription);
+                kinds != of_table->second.end()) {
+                const auto found = kinds->second.find(label_among(kinds->second));
+                if (found != kinds->second.end()) return *found->second;
+            }
         }
     }
-    auto created = std::make_unique<Series>(table, subscription);
     const std::lock_guard lock(mutex_);
-    auto& of_table = series_[std::string(table)];
-    return *of_table.try_emplace(std::string(subscription), std::move(created)).first->second;
+    auto& kinds = series_[std::string(table)][std::string(subscription)];
+    const auto label = label_among(kinds);
+    auto created = std::make_unique<Series>(table, subscription, label);
+    return *kinds.try_emplace(std::string(label), std::move(created)).first->second;
 }
 
 void EventMetrics::collect(Families& families) const {
     const std::shared_lock lock(mutex_);
     for (const auto& [table, subscriptions] : series_) {
-        for (const auto& [name, series] : subscriptions) series->collect(families);
+        for (const auto& [name, kinds] : subscriptions) {
+            for (const auto& [kind, series] : kinds) series->collect(families);
+        }
     }
     families.counter(errors_metric, {}, broker_errors_.Value());
     const std::lock_guard by_text_lock(by_text_mutex_);

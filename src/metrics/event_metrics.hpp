@@ -18,7 +18,7 @@
 
 namespace rowq::detail::metrics {
 
-// Keeps one set of series per subscription, so no job or FIFO group adds a series. Thread safe.
+// Keeps one set of series per subscription and kind, for a bounded number of kinds. Thread safe.
 class EventMetrics {
 public:
     EventMetrics();
@@ -32,13 +32,14 @@ private:
     template <class T>
     using ByName = std::map<std::string, T, std::less<>>;
 
-    [[nodiscard]] Series& series_of(std::string_view table, std::string_view subscription);
+    [[nodiscard]] Series& series_of(
+        std::string_view table, std::string_view subscription, std::string_view kind);
 
     void count_by_text(const Event& event, std::string_view queue);
 
     mutable std::shared_mutex mutex_;
-    // By table and subscription. The maps are guarded by mutex_, and nothing is ever removed.
-    ByName<ByName<std::unique_ptr<Series>>> series_;
+    // By table, subscription and kind. The maps are guarded by mutex_, and nothing is ever removed.
+    ByName<ByName<ByName<std::unique_ptr<Series>>>> series_;
     prometheus::Counter broker_errors_; // errors that belong to no subscription
 
     mutable std::mutex by_text_mutex_;

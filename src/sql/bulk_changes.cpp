@@ -46,9 +46,13 @@ BulkStatements bulk_change(
     return statements;
 }
 
-Sql matches_in_state(const JobView& view, JobFilter filter, JobState state) {
-    filter.state = state;
-    return matches_filter(view, filter);
+// The job meets the filter and, unless that names a state, is in one of these base states.
+Sql matches_in_state(
+    const JobView& view, const JobFilter& filter, std::initializer_list<JobState> bases) {
+    if (filter.state) return matches_filter(view, filter);
+    std::vector<Sql> states;
+    for (const JobState base : bases) states.push_back(has_base_state(view, base));
+    return conjunction({"(" + separated(states, " OR ") + ")", matches_filter(view, filter)});
 }
 
 // The value that a redrive gives the column with this role. Empty if it keeps its value.
@@ -102,7 +106,7 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
         encoding.offset = {}; // compare locked_at itself, not the end of its lease
         tests.push_back(t.column(role) + " <= " + Sql::value(encoding.encode(ended_by)));
     };
-    const bool dead = state == JobState::dead, moved = dead && view.has_dead_letters();
+    const bool dead = base_state(state) == JobState::dead, moved = dead && view.has_dead_letters();
     add(dead ? Role::failed_at : Role::processed_at);
     if (moved && t.has(Role::errors))
         tests.push_back(
@@ -134,18 +138,31 @@ BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
     const Sql due = t.equals(Role::due_at, t.time(Role::due_at, Parameter::now));
     return bulk_change(
-        t, matches_in_state(view, filter, JobState::delayed), {"UPDATE " + t.name + " SET " + due},
-        RowChange::keeps_keys);
+        t, matches_in_state(view, filter, {JobState::scheduled}),
+        {"UPDATE " + t.name + " SET " + due}, RowChange::keeps_keys);
 }
 
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const auto effect = cancel_effect(view.t.table);
-    const Sql waits = "(" + has_job_state(view, JobState::due) + " OR " +
-                      has_job_state(view, JobState::delayed) + ")";
     auto statements = bulk_change(
-        view.t, conjunction({filter.state ? Sql() : waits, matches_filter(view, filter)}),
+        view.t, matches_in_state(view, filter, {JobState::due, JobState::scheduled}),
         {cancel_change(view.t, effect)}, row_change(effect));
-    statements.changes_due_jobs = filter.state != JobState::delayed;
+    statements.changes_waiting_jobs = true;
+    return statements;
+}
+
+// A unique job gets a slot of its own, so it cannot conflict with a job in the destination.
+BulkStatements move_statements(
+    const JobView& view, const JobFilter& filter, const std::string& to) {
+    const TableSql& t = view.t;
+    const Sql condition = conjunction(
+        {matches_in_state(view, filter, {JobState::due, JobState::scheduled}),
+         "(" + queue_of_job(t) + " = " + Sql::value(to) + ") IS NOT TRUE"});
+    Sql update = "UPDATE " + t.name + " SET " + t.equals(Role::queue, Sql::value(to));
+    if (t.has(Role::unique_slot))
+        update << ", " << t.equals(Role::unique_slot, redriven_slot(t, true));
+    auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys);
+    statements.changes_waiting_jobs = true;
     return statements;
 }
 
@@ -168,22 +185,20 @@ BulkStatements delete_statements(
     auto statements = bulk_change(
         view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name},
         RowChange::removes_key);
-    statements.changes_due_jobs = filter.state.value_or(JobState::due) == JobState::due;
+    statements.changes_waiting_jobs = is_waiting(filter.state.value_or(JobState::due));
     return statements;
 }
 
 BulkStatements redrive_statements(
-    const JobView& view, const JobFilter& filter, const TableSql& home, RedriveRules rules) {
+    const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination) {
     const TableSql& t = view.t;
-    Sql condition = matches_in_state(view, filter, JobState::dead);
-    if (rules.skips_cancelled && t.table.records_failures())
-        condition << " AND NOT (" << has_last_error(t, cancelled_message) << ")";
+    Sql condition = matches_in_state(view, filter, {JobState::dead});
     if (view.is_dead_letter_table)
         return bulk_change(
             t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name}, RowChange::removes_key);
 
     Sql destination = "NULL";
-    if (view.has_dead_letters() && !rules.has_destination) {
+    if (view.has_dead_letters() && !has_destination) {
         const std::string origin =
             t.has(Role::errors) ? t.dialect.last_failure(t.column(Role::errors), "queue") : "NULL";
         const Sql moved = is_dead_letter_row(view);

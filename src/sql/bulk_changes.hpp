@@ -14,9 +14,9 @@ struct BulkStatements {
     // Selects the listed rows that match: the id, and the queue to move the job to or NULL.
     Statement check;
     Statement lock; // like `check`, but locks the rows and skips those that other sessions hold
-    std::vector<Statement> change;    // each must change as many rows as the one before
-    std::vector<Statement> move = {}; // like `change`, for a move to Parameter::destination
-    bool changes_due_jobs = false;    // these may be running; see control::ClaimGuard
+    std::vector<Statement> change;     // each must change as many rows as the one before
+    std::vector<Statement> move = {};  // like `change`, for a move to Parameter::destination
+    bool changes_waiting_jobs = false; // these may be running; see control::ClaimGuard
 };
 
 [[nodiscard]] BulkStatements retry_statements(const JobView& view, const JobFilter& filter);
@@ -28,7 +28,7 @@ struct BulkStatements {
 [[nodiscard]] bool records_end_time(const JobView& view, JobState state);
 
 // With `ended_by`, deletes only jobs that ended at or before that time. The filter's state must then
-// be done or dead.
+// be a finished one.
 [[nodiscard]] BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by = {});
 
@@ -37,16 +37,13 @@ struct BulkStatements {
 [[nodiscard]] Statement deletion_page(
     const JobView& view, const JobFilter& filter, Timestamp ended_by, bool after_cursor);
 
-struct RedriveRules {
-    bool skips_cancelled = false;
-    // Whether the caller moves all jobs to a queue. Otherwise a dead letter returns to the queue in
-    // its failure history, and is skipped if there is none.
-    bool has_destination = false;
-};
+[[nodiscard]] BulkStatements move_statements(
+    const JobView& view, const JobFilter& filter, const std::string& to);
 
 // Makes dead jobs due at Parameter::now, at attempt 1. `home` is the job table, to which the jobs of
-// a dead-letter table return.
+// a dead-letter table return. Unless the caller `has_destination` for all jobs, a dead letter
+// returns to the queue in its failure history, and is skipped if there is none.
 [[nodiscard]] BulkStatements redrive_statements(
-    const JobView& view, const JobFilter& filter, const TableSql& home, RedriveRules rules);
+    const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination);
 
 } // namespace rowq::detail::sql

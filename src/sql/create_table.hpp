@@ -27,15 +27,6 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string> sqlite_create_table(
     const Dialect& dialect, const InitOptions& options);
 
-// The statements that find and drop the throwaway tables of `rowq bench`.
-[[nodiscard]] std::string drop_table_ddl(db::Kind kind, std::string_view table);
-
-// Selects the tables whose names begin with `prefix` and need no schema. Not for SQLite.
-[[nodiscard]] std::string select_tables_with_prefix(db::Kind kind, std::string_view prefix);
-
-// PostgreSQL: selects the publications that send the table's changes to logical replicas.
-[[nodiscard]] std::string select_publications_of(std::string_view table);
-
 // For a standard table from before kinds existed.
 [[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
 

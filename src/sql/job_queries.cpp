@@ -108,10 +108,15 @@ Statement select_job_counts(
                        has_due ? t.column(Role::due_at) + " IS NULL" : "",
                        t.column(Role::created_at))
                 << " AS rowq_created";
+    const std::string kind = t.has(Role::kind) ? ", rowq_kind" : "";
+    if (!kind.empty())
+        columns << ", " << t.dialect.exact_text("SUBSTR(" + kind_of_job(t) + ", 1, 255)")
+                << " AS rowq_kind";
     return t.statement(
         Sql("SELECT rowq_queue, rowq_state, count(*), ") + (has_due ? "min(rowq_due)" : "NULL") +
-        ", " + (has_created ? "min(rowq_created)" : "NULL") + " FROM (SELECT " + columns + rows +
-        (limit ? limit_of(*limit) : Sql()) + ") AS rowq_jobs GROUP BY rowq_queue, rowq_state");
+        ", " + (has_created ? "min(rowq_created)" : "NULL") + (kind.empty() ? ", NULL" : kind) +
+        " FROM (SELECT " + columns + rows + (limit ? limit_of(*limit) : Sql()) +
+        ") AS rowq_jobs GROUP BY rowq_queue, rowq_state" + kind);
 }
 
 Statement select_error_counts(

@@ -34,8 +34,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_jobs(
     const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns);
 
-// Groups the rows, or the first `limit`. Selects queue, state, count, the earliest due_at, and
-// the earliest created_at of rows without due_at. The state of rows that do not meet `member`
+// Groups the rows, or the first `limit`. Selects queue, state, count, the earliest due_at,
+// the earliest created_at of rows without due_at, and the kind. The state of rows that do not meet `member`
 // or the table's `where` is NULL.
 [[nodiscard]] Statement select_job_counts(
     const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit);

@@ -53,7 +53,7 @@ std::vector<TableSection> table_sections(const JobView& view) {
     if (view.has_dead_letters()) unfinished.push_back(JobState::dead);
     if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
     if (!view.is_dead_letter_table && table.has(Role::due_at))
-        unfinished.push_back(JobState::delayed);
+        unfinished.push_back(JobState::scheduled);
     std::vector<Status> open{Status::pending};
     if (table.has(Status::running)) open.push_back(Status::running);
 
@@ -263,6 +263,7 @@ std::string key_range_order(const TableSql& t, const JobScan& scan, std::size_t 
 
 std::vector<JobScan> choose_scans(
     const JobView& view, std::optional<JobState> state, const std::optional<std::string>& queue) {
+    if (state) state = base_state(*state);
     std::vector<JobScan> scans;
     for (auto& scan : all_job_scans(view)) {
         if (state && !scan.may_hold(*state)) continue;

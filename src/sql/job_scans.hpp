@@ -17,7 +17,7 @@ struct JobScan {
     };
 
     const CatalogIndex* index = nullptr; // null: reads the whole table in id order
-    std::vector<JobState> states = {};   // those that its jobs may have
+    std::vector<JobState> states = {};   // the base states that its jobs may have
     Sql member = {}; // tells its jobs from other rows that it passes; empty: there are none
     // The conditions that the index serves for all queues at once, and only within one queue.
     Sql condition = {};

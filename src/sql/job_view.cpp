@@ -57,7 +57,25 @@ Sql mentions_text(const TableSql& t, const std::string& text) {
     return "(" + t.dialect.contains(payload_as_string(t), part) + " OR " + in_error + ")";
 }
 
+// Tells the jobs in a substate from the others in its base state.
+Sql substate_test(const TableSql& t, JobState substate) {
+    if (substate == JobState::deferred) return t.column(Role::unique_slot) + " > 0";
+    if (substate == JobState::cancelled) return has_last_error(t, cancelled_message);
+    if (t.has(Role::attempt)) return t.attempt_number() + " > 1";
+    return not_true(has_last_error(t, ""));
+}
+
 } // namespace
+
+std::optional<JobState> substate_of(const JobView& view, JobState base) {
+    const TableSpec& table = view.t.table;
+    if (base == JobState::due && table.has(Role::unique_slot)) return JobState::deferred;
+    if (base == JobState::scheduled && (table.has(Role::attempt) || table.records_failures()))
+        return JobState::retrying;
+    if (base == JobState::dead && table.records_failures() && !view.cancelled_as_dead)
+        return JobState::cancelled;
+    return std::nullopt;
+}
 
 bool records_state(const TableSpec& table, RowState state) {
     if (state == RowState::done) return table.keeps_done_jobs();
@@ -102,13 +120,23 @@ Sql in_state(const TableSql& t, RowState state) {
 }
 
 Sql has_job_state(const JobView& view, JobState state) {
+    const JobState base = base_state(state);
+    const auto substate = substate_of(view, base);
+    if (!substate) return state == base ? has_base_state(view, base) : "false";
+    const Sql test = substate_test(view.t, *substate);
+    // IS TRUE keeps planners from choosing an index by the test.
+    return conjunction(
+        {has_base_state(view, base), state == base ? not_true(test) : "(" + test + ") IS TRUE"});
+}
+
+Sql has_base_state(const JobView& view, JobState base) {
     const Sql reported = is_reported_running(view);
     const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
     const auto is = [&](RowState row) { return row_is(view, row); };
-    switch (state) {
+    switch (base) {
     case JobState::due:
         return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
-    case JobState::delayed: return conjunction({is(RowState::delayed), not_true(moved)});
+    case JobState::scheduled: return conjunction({is(RowState::delayed), not_true(moved)});
     case JobState::running:
         if (reported.empty()) return is(RowState::running);
         return "(" + is(RowState::running) + " OR " + is(RowState::due) + " AND " + reported + ")";
@@ -117,7 +145,7 @@ Sql has_job_state(const JobView& view, JobState state) {
         if (moved.empty()) return is(RowState::dead);
         return "(" + is(RowState::dead) + " OR " + moved + " AND (" + is(RowState::delayed) +
                " OR " + conjunction({is(RowState::due), not_true(reported)}) + "))";
-    case JobState::other: break;
+    default: break;
     }
     return job_state(view) + " = " + state_number(JobState::other);
 }
@@ -129,8 +157,15 @@ Sql job_state(const JobView& view) {
                " END";
     };
     const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
-    const auto waiting = [&](JobState state) {
-        return unless(moved, JobState::dead, state_number(state));
+    const auto refined = [&](JobState base) -> Sql {
+        const auto substate = substate_of(view, base);
+        if (!substate) return state_number(base);
+        return unless(substate_test(view.t, *substate), *substate, state_number(base));
+    };
+    const auto waiting = [&](JobState base) -> Sql {
+        if (moved.empty()) return refined(base);
+        return "CASE WHEN " + moved + " THEN " + refined(JobState::dead) + " ELSE " +
+               refined(base) + " END";
     };
     Sql cases = "CASE";
     const auto add = [&](RowState row, const Sql& result) {
@@ -139,10 +174,10 @@ Sql job_state(const JobView& view) {
     };
     add(RowState::due,
         unless(is_reported_running(view), JobState::running, waiting(JobState::due)));
-    add(RowState::delayed, waiting(JobState::delayed));
+    add(RowState::delayed, waiting(JobState::scheduled));
     add(RowState::running, state_number(JobState::running));
     add(RowState::done, state_number(JobState::done));
-    add(RowState::dead, state_number(JobState::dead));
+    add(RowState::dead, refined(JobState::dead));
     return cases + " ELSE " + state_number(JobState::other) + " END";
 }
 
@@ -157,6 +192,10 @@ Sql matches_filter(const JobView& view, const JobFilter& filter) {
     if (!filter.ids.empty()) conditions.push_back(id_among(t, filter.ids));
     if (filter.queue) conditions.push_back(queue_of_job(t) + " = " + Sql::value(*filter.queue));
     if (filter.state) conditions.push_back(has_job_state(view, *filter.state));
+    if (filter.kind)
+        conditions.push_back(
+            t.dialect.exact_text(kind_of_job(t)) + " = " +
+            t.dialect.exact_text(Sql::value(*filter.kind)));
     if (filter.error) conditions.push_back(has_last_error(t, *filter.error));
     if (filter.search) conditions.push_back(mentions_text(t, *filter.search));
     return conjunction(conditions);
@@ -193,6 +232,10 @@ Sql payload_as_string(const TableSql& t) {
     // A cast of SQLite's blobs to text would end at a zero byte, but exact_text() does not.
     if (text || t.dialect.stores_json_numbers()) return t.dialect.exact_text(payload);
     return t.dialect.exact_text(t.as_text(payload));
+}
+
+std::string kind_of_job(const TableSql& t) {
+    return "COALESCE(" + t.as_text(t.column(Role::kind)) + ", '')";
 }
 
 std::string queue_of_job(const TableSql& t) {

@@ -26,11 +26,24 @@ struct JobView {
     bool is_dead_letter_table = false;  // all waiting jobs are dead
     // The jobs that heartbeats report. They are running if their rows look due.
     std::vector<RunningJob> running = {};
+    bool cancelled_as_dead = false; // for retention, which treats both alike
 
     [[nodiscard]] bool has_dead_letters() const noexcept {
         return is_dead_letter_table || !dead_letter_queue.empty();
     }
 };
+
+// No index tells deferred jobs from due ones, retrying from scheduled, or cancelled from dead. The
+// first of each pair is a substate, and scans know only the second, its base state.
+[[nodiscard]] constexpr JobState base_state(JobState state) noexcept {
+    if (state == JobState::deferred) return JobState::due;
+    if (state == JobState::retrying) return JobState::scheduled;
+    return state == JobState::cancelled ? JobState::dead : state;
+}
+// Empty if the state has no substate, or the table lacks the columns to recognize it.
+[[nodiscard]] std::optional<JobState> substate_of(const JobView& view, JobState base);
+// Like has_job_state(), but includes the substate.
+[[nodiscard]] Sql has_base_state(const JobView& view, JobState base);
 
 // The condition that a job is in the state. Never empty. Ignores the table's `where`.
 [[nodiscard]] Sql has_job_state(const JobView& view, JobState state);
@@ -53,6 +66,9 @@ struct JobView {
 
 // An expression for the payload that SUBSTR() accepts. The table must have a payload column.
 [[nodiscard]] Sql payload_as_string(const TableSql& t);
+
+// An expression for a job's kind, or '' if it has none. The table must have a kind column.
+[[nodiscard]] std::string kind_of_job(const TableSql& t);
 
 // An expression for a job's queue, or '' if the table has no queue column.
 [[nodiscard]] std::string queue_of_job(const TableSql& t);

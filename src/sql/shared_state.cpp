@@ -89,10 +89,16 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     prune_workers = query(
         "DELETE FROM {workers} WHERE table_name = {table} AND heartbeat_ms < {now} - 4 * {lifetime}");
 
-    add_counters = query(
+    const std::string insert_counters =
         "INSERT INTO {counters} (table_name, minute_ms, queue, started, succeeded, retried, dead,"
-        " waits, total_wait_ms, max_wait_ms) VALUES ({table}, {now} - {now} % 60000, {1}, {2}, {3},"
-        " {4}, {5}, {6}, {7}, {8})" +
+        " waits, total_wait_ms, max_wait_ms) VALUES ({table}, {now} - {now} % 60000";
+    add_drops = query(
+        insert_counters + " + " + std::to_string(drop_counter_offset.count()) +
+        ", {1}, 0, {2}, 0, 0, 0, 0, 0)" +
+        control.on_duplicate(
+            "table_name, minute_ms, queue", "succeeded = rowq_counters.succeeded + {2}"));
+    add_counters = query(
+        insert_counters + ", {1}, {2}, {3}, {4}, {5}, {6}, {7}, {8})" +
         control.on_duplicate(
             "table_name, minute_ms, queue",
             "started = rowq_counters.started + {2}, succeeded = rowq_counters.succeeded + {3},"

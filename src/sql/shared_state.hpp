@@ -12,6 +12,9 @@ namespace rowq::detail::sql {
 // A worker counts as live for this long after a heartbeat.
 inline constexpr std::chrono::seconds heartbeat_lifetime{15};
 inline constexpr std::chrono::hours counter_retention{24};
+// The drops of a minute are in the `succeeded` column of a second row, this much later. Counting them
+// thus needs no migration, and version 0.9.0 ignores and prunes such rows.
+inline constexpr std::chrono::milliseconds drop_counter_offset{1};
 
 // Each comment gives the parameters in parentheses, and the result columns after the arrow.
 struct SharedStateSql {
@@ -40,6 +43,7 @@ struct SharedStateSql {
 
     // (queue, started, succeeded, retried, dead, waits, total wait, maximum wait)
     db::Query add_counters;
+    db::Query add_drops; // (queue, dropped)
     // (queue, start time) -> minute, then the counters as above
     db::Query select_queue_counters;
     db::Query select_table_counters; // (start time) -> the same, over all queues

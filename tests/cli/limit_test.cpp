@@ -25,7 +25,7 @@ TEST_P(LimitCommand, changes_only_the_values_that_are_given) {
         run("rowq limit --queue mail --concurrency off --json").out,
         R"({"burst":20,"effective_burst":20,"per_key":false,"queue":"mail","rate":"600/m"})"
         "\n");
-    EXPECT_EQ(run("rowq limit --queue mail --remove").out, "removed the limit of queue mail\n");
+    EXPECT_EQ(run("rowq limit --queue mail --remove").out, "deleted the limit of queue mail\n");
     for (const std::string options :
          {"--concurrency 0", "--rate 5", "--rate 0/s", "--rate 5/x", "--burst 2"})
         EXPECT_EQ(run("rowq limit " + options).status, 2) << options;

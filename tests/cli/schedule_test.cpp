@@ -34,7 +34,7 @@ TEST_P(ScheduleCommands, manage_a_schedule) {
     const auto listed = nlohmann::json::parse(run("rowq schedule ls --json").out);
     EXPECT_EQ(listed.at("last_job"), "1");
     EXPECT_EQ(listed.at("headers").at("a"), "b");
-    expect_output("schedule rm report", 0, "removed");
+    expect_output("schedule rm report", 0, "deleted");
 
     expect_output("schedule rm report", 1, "there is no schedule \"report\"");
     expect_output("schedule run report", 1, "no such schedule");

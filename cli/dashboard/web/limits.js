@@ -40,9 +40,9 @@ async function editLimit(info, limit, isNew) {
 
 async function removeLimit(info, limit) {
     const effect = h('p', `Workers then run the jobs of ${subjectOf(limit, info)} without it.`);
-    if (!(await confirm('Remove the limit?', effect, 'Remove', 'danger'))) return;
+    if (!(await confirm('Delete the limit?', effect, 'Delete', 'danger'))) return;
     await post('limit/remove', { queue: limit.queue, per_key: limit.per_key });
-    toast('Removed the limit. Workers follow within 2 s.');
+    toast('Deleted the limit. Workers follow within 2 s.');
 }
 
 /** `queue` is the name to suggest, or null. */
@@ -65,8 +65,8 @@ export function limitTable(limits, info) {
         actionButton(info, 'Edit', () => editLimit(info, limit, false), {
             name: `Edit the limit of ${subjectOf(limit, info)}`,
         }),
-        actionButton(info, 'Remove', () => removeLimit(info, limit), {
-            name: `Remove the limit of ${subjectOf(limit, info)}`,
+        actionButton(info, 'Delete', () => removeLimit(info, limit), {
+            name: `Delete the limit of ${subjectOf(limit, info)}`,
         }));
     const keyOf = (limit) => `${limit.per_key} ${limit.queue}`;
     return limits.length > 0 && table('Limits', limits, keyOf, [

@@ -160,9 +160,12 @@ public:
         opentelemetry::trace::StartSpanOptions start;
         start.kind = links.empty() ? SpanKind::kProducer : SpanKind::kClient;
         const auto destination = call.queue.empty() ? call.table : call.queue;
+        auto attributes = otel::attributes("send", call.table, destination, call.count);
+        if (call.options.kind)
+            attributes.emplace_back("messaging.rowq.kind", otel::text(*call.options.kind));
         otel::ActiveSpan span(options_.tracer->StartSpan(
             "send " + std::string(options_.name_sends_by_table ? call.table : destination),
-            otel::attributes("send", call.table, destination, call.count), links, start));
+            attributes, links, start));
         if (links.empty()) call.options.trace = otel::active_trace();
         span.run(next);
         if (call.ids.size() == 1) span.set("messaging.message.id", to_string(call.ids.front()));
@@ -188,6 +191,8 @@ public:
             attributes.emplace_back("messaging.message.id", otel::text(ids.front()));
             attributes.emplace_back(
                 "messaging.rowq.attempt", std::int64_t{call.jobs.front().attempt});
+            if (const auto& job_kind = call.jobs.front().kind; !job_kind.empty())
+                attributes.emplace_back("messaging.rowq.kind", otel::text(job_kind));
         }
         opentelemetry::trace::StartSpanOptions start;
         start.kind = opentelemetry::trace::SpanKind::kConsumer;

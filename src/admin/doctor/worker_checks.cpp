@@ -240,7 +240,9 @@ void check_fifo_groups(Examination& exam) {
     if (!described.has_dead_state()) return;
     std::size_t searched = 0, blocked = 0;
     for (const auto& queue : exam.stats().queues) {
-        if (queue.dead.value == 0 || queue.due.value + queue.delayed.value == 0) continue;
+        const auto waiting =
+            queue.due.value + queue.deferred.value + queue.scheduled.value + queue.retrying.value;
+        if (queue.dead.value + queue.cancelled.value == 0 || waiting == 0) continue;
         TableSpec table = described;
         if (table.keyed() && is_strict_by_key(exam.live(), queue.queue))
             table.order_by_key(FifoOrder::strict);

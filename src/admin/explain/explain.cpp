@@ -518,7 +518,7 @@ void FactGatherer::inspect_readable_table() {
     }
     if (!facts_.job) return look_for_invalid_id(target);
 
-    const auto state = facts_.job->state;
+    const auto state = sql::base_state(facts_.job->state);
     if (state == JobState::done || state == JobState::dead) return;
     if (!facts_.live.available)
         notes_.add(
@@ -535,7 +535,7 @@ void FactGatherer::inspect_readable_table() {
                 target.database, target.table, facts_.job.value().queue,
                 as_text(facts_.columns.partition_key));
         });
-    if ((state == JobState::due || state == JobState::delayed) && !facts_.columns.queue_is_null)
+    if ((state == JobState::due || state == JobState::scheduled) && !facts_.columns.queue_is_null)
         notes_.attempt("find the jobs ahead", [&] { find_earlier_jobs(tables); });
 }
 
@@ -586,7 +586,7 @@ void FactGatherer::look_for_invalid_id(const Target& target) {
 
 void FactGatherer::find_earlier_jobs(const JobTables& tables) {
     const QueuePosition position(tables.target(), facts_);
-    const bool due = facts_.job.value().state == JobState::due;
+    const bool due = sql::base_state(facts_.job.value().state) == JobState::due;
     // In relaxed order, a delayed job has no place in line yet.
     if (!due && fifo_order_of(position.order()) == FifoOrder::relaxed) return;
     const auto peers = position.running_peers();

@@ -238,7 +238,7 @@ bool ReasonList::add_finished() {
         return true;
     }
     const bool moved = is_in_dead_letter();
-    if (job().state != JobState::dead && !moved) return false;
+    if (sql::base_state(job().state) != JobState::dead && !moved) return false;
     add_dead(moved);
     add_recorded_decode_error();
     return true;
@@ -259,7 +259,7 @@ void ReasonList::add_dead(bool moved) {
     std::string attempt;
     if (last != nullptr && last->attempt)
         attempt = std::to_string(*last->attempt);
-    else if (job().state == JobState::dead && job().attempt)
+    else if (sql::base_state(job().state) == JobState::dead && job().attempt)
         attempt = std::to_string(*job().attempt);
     constexpr std::size_t max_error_bytes = 200;
     reasons_.push_back(
@@ -407,7 +407,7 @@ void ReasonList::add_delay() {
                     : "Wait.",
              {{"unique_key", *facts_.awaited_key}},
              holder});
-    if (job().state != JobState::delayed) return;
+    if (sql::base_state(job().state) != JobState::scheduled) return;
     const auto due = job().due_at.value_or(facts_.now);
     const auto when =
         fmt::format("in {}, at {}", rounded_duration(due - facts_.now), time_in_seconds(due));
@@ -602,14 +602,14 @@ void ReasonList::add_fifo_head() {
     const Id& id = head.id.value();
     std::string state(to_string(head.state));
     auto fix = fmt::format("Wait for that job, or see {}.", command("explain", id));
-    if (head.state == JobState::dead) {
+    if (sql::base_state(head.state) == JobState::dead) {
         fix = fmt::format(
             "Run the head again with {}, or continue without it with {}.", command("redrive", id),
             command("delete", id));
-    } else if (head.state == JobState::delayed) {
+    } else if (sql::base_state(head.state) == JobState::scheduled) {
         const bool failed = head.attempt ? *head.attempt > 1 : head.last_error.has_value();
         state = fmt::format(
-            "{} for another {}", failed ? "backing off" : "delayed",
+            "{} for another {}", failed ? "backing off" : "scheduled",
             rounded_duration(head.due_at.value_or(facts_.now) - facts_.now));
         fix = fmt::format("Wait, or run the head now with {}.", command("retry", id));
     }
@@ -767,9 +767,9 @@ const LiveState::Running* ReasonList::heartbeat_of(const Id& id) const {
 // queue. If a worker consumes that queue, its jobs are explained like any others.
 bool ReasonList::is_in_dead_letter() const {
     const auto& queue = job().queue;
-    if (job().state == JobState::dead)
+    if (sql::base_state(job().state) == JobState::dead)
         return facts_.in_dead_letter_table || (!queue.empty() && queue == facts_.dead_letter);
-    const bool waits = job().state == JobState::due || job().state == JobState::delayed;
+    const bool waits = is_waiting(job().state);
     if (!waits || queue.empty() || !subscribers_.empty()) return false;
     for (const auto& worker : facts_.live.workers) {
         if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) > 0)

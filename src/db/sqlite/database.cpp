@@ -219,14 +219,6 @@ bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
            file_->writer().checked_out_until() > SqliteWriter::clock::now() - period;
 }
 
-void SqliteDatabase::shrink_cache() {
-    if (url_.mode == SqliteMode::read_only) return;
-    const Query two_mebibytes("PRAGMA cache_size = -2048");
-    const Call call{&two_mebibytes, {}};
-    const auto work = [&](SqliteConnection& session) { return session.run({&call, 1}); };
-    writer().read(this, work, limits_);
-}
-
 void SqliteDatabase::check_writable() const {
     if (url_.mode == SqliteMode::read_only)
         throw Error(

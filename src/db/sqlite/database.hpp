@@ -35,7 +35,6 @@ public:
     [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
-    void shrink_cache() override;
     [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] std::unique_ptr<CommitWatcher> watch_commits() override;

@@ -1,35 +1,34 @@
 // Creates, finds and drops throwaway job tables.
 
-#include "base/value_conversions.hpp"
-#include "db/database.hpp"
-#include "db/sqlite/url.hpp"
-#include "db/url.hpp"
-#include "sql/create_table.hpp"
+#include "bench/bench_table.hpp"
 
-#include <rowq/bench_table.hpp>
+#include <rowq/database.hpp>
+#include <rowq/standard_table.hpp>
+#include <rowq/text.hpp>
 
-#include <cctz/time_zone.h>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <random>
 #include <thread>
 #include <utility>
 
-namespace rowq {
+namespace rowq::cli {
 
-namespace detail::admin { namespace {
+namespace {
+
+using Driver = DatabaseInfo::Driver;
 
 constexpr std::string_view bench_prefix = "rowq_bench_";
 
 // For example, rowq_bench_20261130_150405_3fa9c2d1.
 std::string new_bench_name() {
-    const auto now = std::chrono::system_clock::now();
     return fmt::format(
-        "{}{}_{:08x}", bench_prefix, cctz::format("%Y%m%d_%H%M%S", now, cctz::utc_time_zone()),
+        "{}{:%Y%m%d_%H%M%S}_{:08x}", bench_prefix, fmt::gmtime(std::time(nullptr)),
         std::random_device()());
 }
 
@@ -43,39 +42,29 @@ bool is_bench_name(std::string_view name) {
            std::ranges::equal(name.substr(bench_prefix.size()), shape, fits);
 }
 
-// A connection for a few statements. Opening a new one each time outlasts outages and failovers.
-class BenchConnection {
-public:
-    BenchConnection(std::string_view url, const BrokerOptions& options)
-        : broker_(url, options), database_(database_of(broker_).lock()) {}
+// The names of bench tables need no quoting.
+std::string drop_statement(const std::string& name) { return "DROP TABLE IF EXISTS " + name; }
 
-    [[nodiscard]] db::Kind kind() const noexcept { return database_->kind(); }
-
-    std::vector<Value> run(const std::string& statement) {
-        const db::Query query(statement);
-        return std::move(database_->write(std::array{db::Call{&query, {}}}).back().values);
-    }
-
-private:
-    Broker broker_;
-    std::shared_ptr<db::Database> database_;
-};
+// Selects at least the bench tables that need no schema in their names.
+const char* select_bench_tables(Driver driver) {
+    if (driver == Driver::postgres)
+        return "SELECT CAST(relname AS text) FROM pg_class WHERE relkind = 'r'"
+               " AND relname LIKE 'rowq_bench%' AND pg_table_is_visible(oid)";
+    return "SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE()"
+           " AND table_name LIKE 'rowq_bench%'";
+}
 
 // The directory that really holds a SQLite file. Empty for a database server.
-std::filesystem::path sqlite_directory([[maybe_unused]] std::string_view url) {
-#if ROWQ_WITH_SQLITE
-    if (db::scheme_of(url) == db::Scheme::sqlite) {
-        const auto parsed = db::parse_sqlite_url(url);
-        if (parsed.in_memory() || parsed.mode == db::SqliteMode::read_only)
-            throw Error(
-                ErrorCode::invalid_config,
-                "an in-memory or read-only database cannot be measured: name a writable file");
-        std::error_code error;
-        const auto real = std::filesystem::weakly_canonical(parsed.path, error);
-        return (error ? std::filesystem::path(parsed.path) : real).parent_path();
-    }
-#endif
-    return {};
+std::filesystem::path sqlite_directory(std::string_view url) {
+    const auto parsed = database_info(url);
+    if (parsed.driver != Driver::sqlite) return {};
+    if (parsed.file.empty() || parsed.read_only)
+        throw Error(
+            ErrorCode::invalid_config,
+            "an in-memory or read-only database cannot be measured: name a writable file");
+    std::error_code error;
+    const auto real = std::filesystem::weakly_canonical(parsed.file, error);
+    return (error ? std::filesystem::path(parsed.file) : real).parent_path();
 }
 
 // Replaces the file in a SQLite URL and keeps the options.
@@ -88,15 +77,15 @@ std::string with_sqlite_file(std::string_view url, const std::string& path) {
 }
 
 std::string bench_removal(
-    db::Kind kind, const std::filesystem::path& directory, const std::string& name) {
-    if (kind == db::Kind::sqlite) return "delete the directory " + (directory / name).string();
-    return "run " + sql::drop_table_ddl(kind, name);
+    Driver driver, const std::filesystem::path& directory, const std::string& name) {
+    if (driver == Driver::sqlite) return "delete the directory " + (directory / name).string();
+    return "run " + drop_statement(name);
 }
 
-}} // namespace detail::admin
+} // namespace
 
 struct BenchTable::State {
-    void create(const detail::sql::InitOptions& layout);
+    void create(const StandardTableOptions& layout);
     void create_sqlite_file();
     void remove() const;
 
@@ -104,7 +93,7 @@ struct BenchTable::State {
     BrokerOptions options;
     AnyTable table;
     std::string name;
-    detail::db::Kind kind;
+    Driver driver;
     std::filesystem::path parent; // of the table's directory on SQLite; otherwise empty
     bool needs_drop = false;
 };
@@ -121,40 +110,42 @@ void BenchTable::State::create_sqlite_file() {
                 parent.string(), error.message()));
     const auto file = (parent / name / "bench.db").string();
     const std::ofstream empty(file); // mode=rw needs the file to exist
-    url = detail::admin::with_sqlite_file(url, file);
+    url = with_sqlite_file(url, file);
 }
 
-void BenchTable::State::create(const detail::sql::InitOptions& layout) {
-    if (kind == detail::db::Kind::sqlite) create_sqlite_file();
-    detail::admin::BenchConnection connection(url, options);
+void BenchTable::State::create(const StandardTableOptions& layout) {
+    if (driver == Driver::sqlite) create_sqlite_file();
+    Broker broker(url, options);
     // The name is new, so this only proves the privilege, which MySQL grants apart from CREATE.
-    connection.run(detail::sql::drop_table_ddl(kind, name));
+    run_sql(broker, drop_statement(name));
     needs_drop = true; // a statement can take effect although its reply is lost
-    for (const auto& statement : detail::sql::dialect_for(kind).init_ddl(layout))
-        connection.run(statement);
-    if (kind != detail::db::Kind::postgres) return;
+    for (const auto& statement : standard_table_sql(broker, layout).table)
+        run_sql(broker, statement);
+    if (driver != Driver::postgres) return;
     // DDL is not replicated, and a subscriber stops at the first row of a table that it lacks.
-    const auto publications = connection.run(detail::sql::select_publications_of(name));
+    const auto publications = run_sql(
+        broker,
+        "SELECT CAST(pubname AS text) FROM pg_publication_tables WHERE tablename = '" + name + "'");
     if (!publications.empty())
         throw Error(
             ErrorCode::invalid_config,
             fmt::format(
                 "the publication {} includes new tables, so the jobs could stop its subscribers: "
                 "measure another database on this server",
-                as_text(publications.front()).value_or("")));
+                as_text(publications.front().front()).value_or("")));
 }
 
 void BenchTable::State::remove() const {
     using namespace std::chrono_literals;
-    if (kind == detail::db::Kind::sqlite) {
+    if (driver == Driver::sqlite) {
         std::filesystem::remove_all(parent / name);
         return;
     }
     const auto deadline = std::chrono::steady_clock::now() + 15s;
     for (;; std::this_thread::sleep_for(250ms)) {
         try {
-            detail::admin::BenchConnection(url, options)
-                .run(detail::sql::drop_table_ddl(kind, name));
+            Broker broker(url, options); // a new connection outlasts outages and failovers
+            run_sql(broker, drop_statement(name));
             return;
         } catch (const Error& error) {
             if (error.cause() == ErrorCause::permission_denied) throw;
@@ -164,18 +155,20 @@ void BenchTable::State::remove() const {
 }
 
 BenchTable::BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options) {
-    const auto name = detail::admin::new_bench_name();
+    const auto name = new_bench_name();
     // Lock keys are database-wide, so the plain key {id} would block other tables' jobs.
-    const detail::sql::InitOptions layout{
-        .table = name, .strategy = claim, .lock_key = name + "-{id}"};
-    const auto kind = detail::admin::BenchConnection(url, options).kind();
+    const StandardTableOptions layout{
+        .name = name,
+        .claim = claim,
+        .lock_key = claim == ClaimStrategy::advisory ? name + "-{id}" : ""};
+    const auto driver = database_info(url).driver;
     state_ = std::make_unique<State>(State{
         .url = std::string(url),
         .options = options,
-        .table = detail::Access::make<Table<void>>(detail::sql::init_description(layout)),
+        .table = standard_table(layout),
         .name = name,
-        .kind = kind,
-        .parent = detail::admin::sqlite_directory(url)});
+        .driver = driver,
+        .parent = sqlite_directory(url)});
     try {
         state_->create(layout);
     } catch (const Error& error) {
@@ -207,31 +200,28 @@ void BenchTable::drop() try {
         ErrorCode::database,
         fmt::format(
             "cannot drop the temporary table, so {} yourself: {}",
-            detail::admin::bench_removal(state_->kind, state_->parent, state_->name),
-            error.what()));
+            bench_removal(state_->driver, state_->parent, state_->name), error.what()));
 }
 
 std::vector<FoundBenchTable> find_bench_tables(std::string_view url, const BrokerOptions& options) {
-    detail::admin::BenchConnection connection(url, options);
-    const auto kind = connection.kind();
-    const auto directory = detail::admin::sqlite_directory(url);
+    Broker broker(url, options);
+    const auto driver = database_info(url).driver;
+    const auto directory = sqlite_directory(url);
     std::vector<std::string> names;
-    if (kind == detail::db::Kind::sqlite) {
+    if (driver == Driver::sqlite) {
         std::error_code ignored; // creating a table there reports the problem
         for (const auto& entry : std::filesystem::directory_iterator(directory, ignored))
             names.push_back(entry.path().filename().string());
     } else {
-        for (const auto& name : connection.run(
-                 detail::sql::select_tables_with_prefix(kind, detail::admin::bench_prefix)))
-            names.push_back(as_text(name).value_or(""));
+        for (const auto& row : run_sql(broker, select_bench_tables(driver)))
+            names.push_back(as_text(row.front()).value_or(""));
     }
     std::ranges::sort(names);
     std::vector<FoundBenchTable> found;
     for (const auto& name : names) {
-        if (detail::admin::is_bench_name(name))
-            found.push_back({name, detail::admin::bench_removal(kind, directory, name)});
+        if (is_bench_name(name)) found.push_back({name, bench_removal(driver, directory, name)});
     }
     return found;
 }
 
-} // namespace rowq
+} // namespace rowq::cli

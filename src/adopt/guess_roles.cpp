@@ -10,25 +10,25 @@
 #include <algorithm>
 #include <set>
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 namespace {
 
-using detail::sql::CatalogColumn;
-using detail::sql::is_integer;
-using detail::sql::is_text;
+using sql::CatalogColumn;
+using sql::is_integer;
+using sql::is_text;
 using ColumnNames = std::initializer_list<std::string_view>;
 using ColumnTest = bool (*)(const CatalogColumn&);
 
 // Makes "runAt" and "run_at" equal.
 std::string folded_name(std::string_view name) {
-    std::string folded = detail::sql::lower(name);
+    std::string folded = sql::lower(name);
     std::erase(folded, '_');
     return folded;
 }
 
 bool has_type(const CatalogColumn& column, ColumnNames words) {
-    const auto type = detail::sql::lower(column.type);
+    const auto type = sql::lower(column.type);
     return std::ranges::any_of(
         words, [&](auto word) { return type.find(word) != std::string::npos; });
 }
@@ -75,7 +75,7 @@ constexpr Framework symfony{
 constexpr Framework delayed_job{
     "Delayed Job", "locked_at", {"handler", "run_at"}, "4h", "Delayed::Worker.max_run_time"};
 
-const Framework* recognize_framework(const detail::sql::Catalog& catalog) {
+const Framework* recognize_framework(const sql::Catalog& catalog) {
     const auto has = [&](const char* name) { return catalog.find(name) != nullptr; };
     for (const auto* framework : {&laravel, &symfony, &delayed_job}) {
         if (has(framework->lease_column) && std::ranges::all_of(framework->other_columns, has))
@@ -86,7 +86,7 @@ const Framework* recognize_framework(const detail::sql::Catalog& catalog) {
 
 class RoleGuesser {
 public:
-    explicit RoleGuesser(const detail::admin::TableSurvey& survey) : survey_(survey) {}
+    explicit RoleGuesser(const admin::TableSurvey& survey) : survey_(survey) {}
 
     Proposal run() {
         if (framework_ != nullptr) proposal_.framework = framework_->name;
@@ -150,7 +150,7 @@ private:
                 "PROBLEM: column {} has a T between date and time. rowq compares times as text in "
                 "the form YYYY-MM-DD HH:MM:SS, so these count as up to a day later.",
                 column.name));
-        } else if (detail::sql::dialect_for(survey_.kind()).time_precision(column) == 0) {
+        } else if (sql::dialect_for(survey_.kind()).time_precision(column) == 0) {
             set_option(setting, "format", "whole_seconds");
         }
         return setting;
@@ -189,6 +189,11 @@ private:
         else
             proposal_.notes.emplace_back(
                 "No payload column was found. A command receives the whole row as JSON. In C++, bind the columns to a struct with rowq::table<Row>().");
+        if (const auto* c = take(
+                {"kind", "job_class", "job_type", "job_kind", "job_name", "class_name", "task_name",
+                 "task_type", "task_identifier"},
+                is_text))
+            add("kind", *c, "Selects the job's handler.");
         if (const auto* c = take({"headers"}, holds_data))
             add("headers", *c).generated = c->default_value.has_value();
     }
@@ -248,8 +253,8 @@ private:
         if (framework_ == &symfony)
             proposal_.notes.emplace_back(
                 "rowq reads these times as UTC. Older Symfony versions store PHP's local time, so date.timezone must be UTC.");
-        if (framework_ == &symfony && survey_.kind() != detail::db::Kind::postgres &&
-            survey_.kind() != detail::db::Kind::sqlite)
+        if (framework_ == &symfony && survey_.kind() != db::Kind::postgres &&
+            survey_.kind() != db::Kind::sqlite)
             proposal_.settings.push_back(
                 {"where", "delivered_at IS NULL OR delivered_at < '9999-01-01'",
                  "On MySQL, Symfony marks acknowledged messages with the year 9999."});
@@ -313,7 +318,7 @@ private:
             if (folded_name(c->name) == "aggregateid" &&
                 (is_text(*c) || is_integer(*c) || has_type(*c, {"uuid"})))
                 add("partition_key", *c,
-                    "Jobs with equal keys run in order within one process; see ordered_by_key for several.");
+                    "Jobs with equal keys run in order within one process; see order for several.");
         }
         if (!headers.empty())
             proposal_.settings.push_back(
@@ -328,7 +333,7 @@ private:
                 fmt::join(unused, ", ")));
     }
 
-    const detail::admin::TableSurvey& survey_;
+    const admin::TableSurvey& survey_;
     const Framework* framework_ = recognize_framework(survey_.catalog());
     Proposal proposal_{survey_.name()};
     std::set<std::string> used_;
@@ -338,6 +343,6 @@ private:
 
 } // namespace
 
-Proposal guess_roles(const detail::admin::TableSurvey& survey) { return RoleGuesser(survey).run(); }
+Proposal guess_roles(const admin::TableSurvey& survey) { return RoleGuesser(survey).run(); }
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

@@ -4,9 +4,9 @@
 #include "admin/table_survey.hpp"
 #include "adopt/proposal.hpp"
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 // Returns a proposal without indexes.
-[[nodiscard]] Proposal guess_roles(const detail::admin::TableSurvey& survey);
+[[nodiscard]] Proposal guess_roles(const admin::TableSurvey& survey);
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

@@ -4,10 +4,10 @@
 #include "admin/table_survey.hpp"
 #include "adopt/proposal.hpp"
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 // Returns the `status` setting for a text, enum or integer column.
 [[nodiscard]] Setting guess_status(
-    const detail::admin::TableSurvey& survey, const detail::sql::CatalogColumn& column);
+    const admin::TableSurvey& survey, const sql::CatalogColumn& column);
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

@@ -1,7 +1,6 @@
 #include "adopt/proposal.hpp"
 
-#include "duration.hpp"
-
+#include <rowq/config.hpp>
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
@@ -9,7 +8,7 @@
 #include <algorithm>
 #include <sstream>
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 namespace {
 
@@ -83,7 +82,7 @@ std::string cpp_arguments(const Setting& setting) {
     if (options.contains("lease"))
         return fmt::format(
             "{}, std::chrono::seconds({})", column,
-            parse_duration("lease", options.at("lease")) / std::chrono::seconds(1));
+            parse_duration(options.at("lease").get<std::string>()) / std::chrono::seconds(1));
     if (setting.key != "status") return setting.generated ? column + ", rowq::generated" : column;
     std::vector<std::string> values;
     for (const auto& item : options.items()) {
@@ -123,4 +122,4 @@ std::string format_cpp(const Proposal& proposal) {
     return text + ";" + advice(proposal, "//");
 }
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

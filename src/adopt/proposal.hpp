@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 // One key of a [[table]].
 struct Setting {
@@ -29,4 +29,4 @@ struct Proposal {
 [[nodiscard]] std::string format_toml(const Proposal& proposal);
 [[nodiscard]] std::string format_cpp(const Proposal& proposal);
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

@@ -11,11 +11,9 @@
 #include <algorithm>
 #include <cctype>
 
-namespace rowq::cli {
+namespace rowq::detail::adopt {
 
 namespace {
-
-using detail::Status;
 
 // The usual values for a status, most common first.
 std::vector<std::string> words_for(Status status) {
@@ -36,7 +34,7 @@ std::vector<std::string> words_for(Status status) {
 
 std::optional<std::string> find_word(Status status, const std::vector<std::string>& values) {
     for (const auto& word : words_for(status)) {
-        const auto found = std::ranges::find(values, word, detail::sql::lower);
+        const auto found = std::ranges::find(values, word, sql::lower);
         if (found != values.end()) return *found;
     }
     return std::nullopt;
@@ -52,7 +50,7 @@ std::string invent_word(Status status, const std::string& example) {
 }
 
 // Removes the quotes and casts from a default such as 'new'::text.
-std::string plain_default(const detail::sql::CatalogColumn& column) {
+std::string plain_default(const sql::CatalogColumn& column) {
     std::string text = column.default_value.value_or("");
     std::erase(text, '\\');
     const auto open = text.find('\'');
@@ -61,9 +59,8 @@ std::string plain_default(const detail::sql::CatalogColumn& column) {
 
 void guess_numbers(
     Setting& setting, const std::string& initial, const std::vector<std::string>& seen) {
-    std::int64_t next = detail::parse_number<int>(initial).value_or(0);
-    for (const auto status : detail::all_statuses)
-        setting.value[std::string(to_string(status))] = next++;
+    std::int64_t next = parse_number<int>(initial).value_or(0);
+    for (const auto status : all_statuses) setting.value[std::string(to_string(status))] = next++;
     setting.guess = "the catalog does not say what the numbers mean; compare them with your code.";
     if (!seen.empty())
         setting.guess += fmt::format(" The table contains {}.", fmt::join(seen, ", "));
@@ -76,7 +73,7 @@ void guess_words(
     const std::string example = values.empty() ? initial : values.front();
     if (!initial.empty()) values.push_back(initial);
     std::vector<std::string> invented;
-    for (const auto status : detail::all_statuses) {
+    for (const auto status : all_statuses) {
         auto word = find_word(status, values);
         const bool required = status == Status::pending || status == Status::done;
         if (!word && is_complete && !required) continue;
@@ -90,13 +87,12 @@ void guess_words(
     if (!values.empty())
         setting.guess += fmt::format(
             " Rows with these values will be ignored: {}.",
-            shortened(detail::sql::joined(values, ", "), 300));
+            shortened(sql::joined(values, ", "), 300));
 }
 
 } // namespace
 
-Setting guess_status(
-    const detail::admin::TableSurvey& survey, const detail::sql::CatalogColumn& column) {
+Setting guess_status(const admin::TableSurvey& survey, const sql::CatalogColumn& column) {
     Setting setting{
         "status", {{"column", column.name}}, "Only pending jobs run. Finished rows are kept."};
     const auto allowed = survey.allowed_values(column);
@@ -108,4 +104,4 @@ Setting guess_status(
     return setting;
 }
 
-} // namespace rowq::cli
+} // namespace rowq::detail::adopt

@@ -109,7 +109,11 @@ std::vector<Workload> all_workloads() {
          "8 workers, an empty handler, and 100,000 jobs that wait behind two held keys.",
          all_servers(),
          {advisory}},
-        {"N1", many_kinds, "8 workers and empty handlers, for 20 kinds of jobs in one queue.", all_servers(), {lease, row_lock}}};
+        {"N1",
+         many_kinds,
+         "8 workers and empty handlers, for 20 kinds of jobs in one queue.",
+         all_servers(),
+         {lease, row_lock}}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

@@ -118,7 +118,8 @@ double rate_behind_held_keys(const WorkloadCase& run, long long waiting) {
 // With no kinds, one handler takes all jobs.
 double rate_with_kinds(const WorkloadCase& run, int count) {
     const bool fast = run.strategy == ClaimStrategy::lease || run.server == Server::sqlite;
-    const auto jobs = static_cast<long long>((fast ? 100'000 : 15'000) * run.options.duration.count());
+    const auto jobs =
+        static_cast<long long>((fast ? 100'000 : 15'000) * run.options.duration.count());
     const auto database = database_with_jobs(run.server, jobs);
     database->session().run(fmt::format("UPDATE jobs SET account = id % {}", std::max(count, 1)));
     analyze(*database);
@@ -131,7 +132,9 @@ double rate_with_kinds(const WorkloadCase& run, int count) {
     Kinds kinds;
     for (int i = 0; i < count; ++i) kinds.add(std::to_string(i), handler).max_attempts(5 + i);
     if (count == 0) kinds.otherwise(handler);
-    broker.subscribe(describe(run.strategy).kind("account"), "q", kinds).dead_letter("dead").workers(8);
+    broker.subscribe(describe(run.strategy).kind("account"), "q", kinds)
+        .dead_letter("dead")
+        .workers(8);
     broker.run();
     errors->require_none();
     return watch.jobs_per_second();

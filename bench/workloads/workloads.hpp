@@ -39,6 +39,6 @@ void unique_batches(const WorkloadCase& run);                // F7, pushes.cpp
 void ordered_batches(const WorkloadCase& run);             // F8, claim_costs.cpp
 void claims_behind_finished_jobs(const WorkloadCase& run); // F9, claim_costs.cpp
 void claims_behind_held_keys(const WorkloadCase& run);     // F10, claim_costs.cpp
-void many_kinds(const WorkloadCase& run); // N1, claim_costs.cpp
+void many_kinds(const WorkloadCase& run);                  // N1, claim_costs.cpp
 
 } // namespace rowq::bench

@@ -214,8 +214,10 @@ void StartupChecks::check_privileges() {
     database_.check_writable();
     if (database_.file_locks() != nullptr && request_.table.strategy() != ClaimStrategy::lease)
         static_cast<void>(database_.file_locks()->try_lock(0)); // creates the lock directory
-    const auto missing = read(
-        dialect_.missing_privileges(request_.table, catalog_, dead_letter_destination(request_)));
+    TableSpec table = request_.table;
+    table.omit_missing_columns(catalog_);
+    const auto missing =
+        read(dialect_.missing_privileges(table, catalog_, dead_letter_destination(request_)));
     std::vector<std::string> grants;
     for (const auto& grant : missing.values) grants.push_back(as_text(grant).value_or(""));
     add_missing_privileges(grants);

@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/json.hpp>
 #include <rowq/schedule.hpp>
 #include <rowq/standard_table.hpp>
 

@@ -164,7 +164,10 @@ private:
         const auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
         // An explicit delay keeps all due times on one clock.
         const PushOptions options{
-            .kind = job.number % 3 == 0 ? "new" : "old", .delay = job.delayed ? 40ms : 0ms, .priority = job.priority, .partition_key = job.key};
+            .kind = job.number % 3 == 0 ? "new" : "old",
+            .delay = job.delayed ? 40ms : 0ms,
+            .priority = job.priority,
+            .partition_key = job.key};
         auto& publisher =
             publishers_.try_emplace(job.queue, console_, table_, job.queue).first->second;
         job.pushed.begin = now();

@@ -108,7 +108,8 @@ struct Scenario {
               {waits_for_batches, "batch_wait"},
               {serializable, "serializable"},
               {keeps_done, "keep done"},
-              {unique, "unique"}, {routes_kinds, "kinds"},
+              {unique, "unique"},
+              {routes_kinds, "kinds"},
               {operates, "operator"},
               {has_faults, "faults"}}) {
             if (on) text.append(", ").append(name);
@@ -132,9 +133,9 @@ struct Scenario {
     bool waits_for_batches;
     bool serializable;
     bool keeps_done;
-    bool unique;     // some pushes have a unique key
-    bool operates;   // an operator cancels, deletes, retries, redrives and pauses
-    bool has_faults; // workers are killed, restarted and disconnected
+    bool unique;       // some pushes have a unique key
+    bool operates;     // an operator cancels, deletes, retries, redrives and pauses
+    bool has_faults;   // workers are killed, restarted and disconnected
     bool routes_kinds; // and the first worker process does not know one of them
     std::size_t keys;
     std::size_t workers; // per subscription

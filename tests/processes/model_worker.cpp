@@ -87,10 +87,10 @@ private:
         switch (scenario_.driver) {
         case Driver::handler: {
             const auto handler = [this](const std::string& job, const Delivery& delivery) {
-                    const auto outcome = run({&job, 1}, {&delivery, 1}).front();
-                    if (outcome == retry_after(short_delay)) throw std::runtime_error("failed");
-                    return outcome;
-                };
+                const auto outcome = run({&job, 1}, {&delivery, 1}).front();
+                if (outcome == retry_after(short_delay)) throw std::runtime_error("failed");
+                return outcome;
+            };
             if (!scenario_.routes_kinds) return broker_.subscribe(table, queue, handler);
             Kinds kinds;
             kinds.add("old", handler);

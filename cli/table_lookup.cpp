@@ -1,7 +1,6 @@
 // Resolves --db, --table, --queue and --route, using --config, the registration or the catalog.
 #include "table_lookup.hpp"
 
-#include "config.hpp"
 #include "connection_options.hpp"
 
 #include <rowq/broker.hpp>
@@ -50,7 +49,7 @@ AnyTable describe_standard_table(const GlobalOptions& globals, const std::string
                                database_info(globals.db).name, missing_table_hint(globals)));
 } catch (const Error& error) {
     if (!key.empty() && error.code() == ErrorCode::invalid_config)
-        throw UsageError("--key: " + error.text());
+        throw UsageError("--lock-key: " + error.text());
     if (error.cause() != ErrorCause::file_not_found) throw;
     throw Error(
         error.code(),
@@ -68,7 +67,7 @@ AnyTable describe(const GlobalOptions& globals, const std::string& key) {
         const auto found = tables.find(globals.table);
         if (found != tables.end() && !key.empty())
             throw UsageError(
-                "--key: this table is described by --config; set lock_key there instead");
+                "--lock-key: this table is described by --config; set lock_key there instead");
         if (found != tables.end()) return found->second;
     }
     if (!key.empty()) return describe_standard_table(globals, key);

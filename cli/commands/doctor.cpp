@@ -2,7 +2,6 @@
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
-#include "config.hpp"
 
 #include <rowq/database.hpp>
 #include <rowq/error.hpp>
@@ -63,9 +62,7 @@ std::vector<GlobalOptions> tables_to_examine(const GlobalOptions& globals) {
         const auto& config = load_config(globals);
         for (const auto& entry : config.tables) names.push_back(entry.first);
         for (const auto& route : config.routes) names.push_back(route.table);
-        for (const auto& subscription : config.subscriptions) {
-            if (!subscription.route) names.push_back(subscription.table);
-        }
+        for (const auto& subscription : config.subscriptions) names.push_back(subscription.table);
     }
     if (names.empty()) names.push_back(globals.table);
     std::ranges::sort(names);
@@ -78,8 +75,9 @@ std::vector<GlobalOptions> tables_to_examine(const GlobalOptions& globals) {
 // --dead-letter, or else the dead letter of one of the table's configured subscriptions.
 AdminOptions admin_options(const GlobalOptions& globals, const DoctorCommand& command) {
     if (!command.dead_letter.empty() || globals.config.empty()) return {command.dead_letter};
-    for (const auto& [table, route, options] : load_config(globals).subscriptions) {
-        const bool applies = !route && table == globals.table && options.sql.dead_letter.empty();
+    for (const auto& options : load_config(globals).subscriptions) {
+        const bool applies =
+            options.table == globals.table && (!options.sql || options.sql->dead_letter.empty());
         if (applies && !options.dead_letter.empty()) return {options.dead_letter};
     }
     return {};

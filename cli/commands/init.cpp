@@ -38,7 +38,7 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     options.distributed = with("distributed");
     if (options.distributed && options.claim != ClaimStrategy::lease)
         throw UsageError(
-            "--with distributed needs the lease strategy: leave --claim and --key out");
+            "--with distributed needs the lease strategy: leave --claim and --lock-key out");
     if (options.distributed &&
         (options.trigger || options.unique_keys || options.order != Ordering::key_local))
         throw UsageError("--with distributed excludes --order, trigger and unique-keys");
@@ -65,8 +65,9 @@ void report_init(const GlobalOptions& globals, const std::vector<std::string>& u
 }
 
 void run(const GlobalOptions& globals, const InitCommand& command) {
-    if (!globals.config.empty())
-        throw UsageError("init creates the standard table and takes no --config");
+    if (!globals.config.empty() && load_config(globals).tables.contains(globals.table))
+        throw UsageError(
+            "init creates the standard table, but --config describes this one: name another with --table");
     const auto options = init_options(globals, command);
     auto broker = command.ddl.open(globals, std::make_shared<InitWarnings>());
     if (command.ddl.print) {

@@ -1,9 +1,6 @@
 // rowq limit: sets, lists and removes the concurrency and rate limits that all processes share.
-#include "commands/limit.hpp"
-
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
-#include "config.hpp"
 #include "limit_text.hpp"
 #include "parsing.hpp"
 
@@ -133,18 +130,6 @@ void run_limit(const GlobalOptions& globals, const LimitCommand& command) {
 }
 
 } // namespace
-
-void declare_configured_limits(const GlobalOptions& globals, Broker& broker) {
-    if (globals.config.empty()) return;
-    for (const auto& entry : load_config(globals).limits) {
-        auto of_table = globals;
-        of_table.table = entry.table;
-        const auto description = describe(of_table);
-        Limit limit = entry.limit;
-        limit.queue = resolve_queue(description, entry.queue);
-        Admin(broker, description).declare_limit(limit);
-    }
-}
 
 void add_limit(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<LimitCommand>();

@@ -1,6 +1,5 @@
 // rowq register: records, shows or removes the claim settings of a table.
 #include "commands/setup_options.hpp"
-#include "config.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -43,7 +42,7 @@ void print_registration(const GlobalOptions& globals, const std::optional<Regist
 
 void run_register(const GlobalOptions& globals, const RegisterCommand& command) {
     if ((command.show || command.remove) && !command.claim.empty())
-        throw UsageError("--show and --remove take no --claim, --key or --order");
+        throw UsageError("--show and --remove take no --claim, --lock-key or --order");
     Broker broker(without_file_creation(globals.db), broker_options(globals));
     const RegisterOptions options{.replace = command.replace};
     if (command.remove)
@@ -66,7 +65,7 @@ void add_register(CLI::App& app, const GlobalOptions& globals) {
     parser->footer(
         "Workers check the registration when they start, so stop them before you replace it.\n"
         "Example:\n  rowq register --show\n  rowq register --config rowq.toml --table email_jobs\n"
-        "  rowq register --claim advisory --key 'account-{queue}' --replace");
+        "  rowq register --claim advisory --lock-key 'account-{queue}' --replace");
     command->claim.add_to(*parser, "Claim strategy. Default: all settings come from --config");
     auto* replace =
         parser->add_flag("--replace", command->replace, "Overwrite a different registration");

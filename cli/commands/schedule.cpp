@@ -39,7 +39,7 @@ std::map<std::string, std::string> schedule_assignments(
     return values;
 }
 
-// A mistake in --cron, --tz or --every is a usage error, which needs no database to find.
+// A mistake in --cron, --time-zone or --every is a usage error, which needs no database to find.
 std::vector<RunTime> preview_runs(const Schedule& schedule, Timestamp now, std::size_t count) try {
     if (schedule.cron.empty() && !schedule.every) throw UsageError("pass --cron or --every");
     return next_runs(schedule, now, count);
@@ -202,7 +202,8 @@ void add_timing_options(CLI::App& app, Schedule& schedule) {
     auto* cron = app.add_option(
         "--cron", schedule.cron,
         "'MINUTE HOUR DAY MONTH WEEKDAY', or @hourly, @daily, @weekly, @monthly or @yearly");
-    app.add_option("--tz", schedule.time_zone, "A time zone such as Europe/Berlin. Default: UTC")
+    app.add_option(
+           "--time-zone", schedule.time_zone, "A time zone such as Europe/Berlin. Default: UTC")
         ->needs(cron);
     app.add_option_function<std::string>(
            "--every",
@@ -255,7 +256,7 @@ void add_schedule(CLI::App& app, const GlobalOptions& globals) {
     parent->require_subcommand(1);
     parent->footer(
         "Any running \"rowq work\" enqueues the jobs.\n"
-        "Example:\n  rowq schedule add nightly --cron '30 2 * * *' --tz Europe/Berlin report");
+        "Example:\n  rowq schedule add nightly --cron '30 2 * * *' --time-zone Europe/Berlin report");
     const auto add = [&](const char* name, const char* text, const std::string& example, auto run) {
         auto* sub = parent->add_subcommand(name, text);
         sub->footer(fmt::format("Example:\n  rowq schedule {}{}", name, example));
@@ -281,7 +282,7 @@ void add_schedule(CLI::App& app, const GlobalOptions& globals) {
         add_name(sub)->required();
     auto* preview =
         add("next", "Show the next runs of a schedule, or of --cron or --every",
-            " --cron '0 9 * * mon-fri' --tz America/New_York", run_schedule_next);
+            " --cron '0 9 * * mon-fri' --time-zone America/New_York", run_schedule_next);
     add_timing_options(*preview, command->schedule);
     add_name(preview)->excludes("--cron", "--every");
     preview->add_option("--count", command->count, "How many runs. Default: 5")

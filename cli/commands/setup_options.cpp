@@ -14,7 +14,7 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command.add_option("--claim", claim_, claim_help)
         ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
     command.add_option(
-        "--key", lock_key_,
+        "--lock-key", lock_key_,
         "Advisory lock key, e.g. \"account-{queue}\". Default: one key per job");
     command
         .add_option(
@@ -29,9 +29,10 @@ StandardTableOptions ClaimOptions::for_table(const std::string& table) const {
     options.lock_key = lock_key_.value_or("");
     if (order_) options.order = parse_ordering(*order_).value();
     const bool advisory = options.claim == ClaimStrategy::advisory;
-    if (lock_key_ == "") throw UsageError("--key: the key is empty");
+    if (lock_key_ == "") throw UsageError("--lock-key: the key is empty");
     if (lock_key_ && !advisory)
-        throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
+        throw UsageError(
+            "--lock-key: only the advisory strategy has a lock key; add --claim advisory");
     if (order_ && advisory)
         throw UsageError(
             "--order: the advisory strategy keeps no order; use --claim lease or --claim row-lock");

@@ -13,7 +13,7 @@ namespace rowq::cli {
 // `name` is a valid value of --claim.
 [[nodiscard]] ClaimStrategy claim_named(std::string_view name);
 
-// --claim, --key and --order.
+// --claim, --lock-key and --order.
 class ClaimOptions {
 public:
     void add_to(CLI::App& command, const std::string& claim_help);

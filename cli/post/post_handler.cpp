@@ -21,9 +21,6 @@ namespace {
 
 constexpr std::chrono::seconds default_post_timeout{30};
 
-// 409 is the usual answer to a repeated Idempotency-Key whose first request is still running.
-constexpr std::string_view default_retry_statuses = "408,409,429,5xx";
-
 std::chrono::sys_seconds unix_now() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }

@@ -11,6 +11,9 @@
 
 namespace rowq::cli::post {
 
+// 409 is the usual answer to a repeated Idempotency-Key whose first request is still running.
+inline constexpr std::string_view default_retry_statuses = "408,409,429,5xx";
+
 enum class StatusClass : std::uint8_t { delivered, try_again, rejected };
 
 // Parses a list such as "409,429,5xx". Empty unless each entry is, or stands for, 300 to 599.

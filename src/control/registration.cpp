@@ -60,7 +60,7 @@ std::string command_for(std::string_view subcommand, std::string_view table) {
 
 std::string replace_command(std::string_view table, const Registration& wanted) {
     std::string command = command_for("register", table) + " --claim " + wanted.claim;
-    if (!wanted.lock_key.empty()) command += " --key " + shell_word(wanted.lock_key);
+    if (!wanted.lock_key.empty()) command += " --lock-key " + shell_word(wanted.lock_key);
     if (wanted.order) command.append(" --order ").append(to_string(*wanted.order));
     return command + " --replace";
 }

@@ -65,7 +65,7 @@ const scenarios = {
         await page.getByRole('button', { name: /^Delete the jobs .*<img/ }).click();
         await check('dialog', 'Delete 1 job?');
         await page.keyboard.press('Escape');
-        rowq(['schedule', 'add', markup, '--cron', '@yearly', '--tz', 'Europe/Berlin', 'x']);
+        rowq(['schedule', 'add', markup, '--cron', '@yearly', '--time-zone', 'Europe/Berlin', 'x']);
         await openSection('Schedules');
         await page.getByRole('button', { name: /^Pause schedule/ }).click();
         await page.getByRole('button', { name: /^Resume schedule/ }).waitFor();

@@ -101,7 +101,7 @@ TEST_P(BadInput, incompatible_tables) {
     refused("rowq init --table other", 1, "column");
     refused("rowq init --claim row-lock", 1, "lease strategy");
     refused("rowq init --distributed --table new", GetParam() == Server::postgres ? 1 : 2, "Citus");
-    refused("rowq work --exec true --key '{id}'", 2, "lease strategy");
+    refused("rowq work --exec true --lock-key '{id}'", 2, "lease strategy");
 }
 
 TEST_P(BadInput, configuration_files) {
@@ -175,8 +175,8 @@ TEST_P(BadInput, options) {
     refused("rowq work --exec true --workers 0", 2, "--workers");
     refused("rowq work --exec ''", 2, "--exec");
     refused("rowq ls --limit 0", 2, "--limit");
-    refused("rowq init --table keyed --claim advisory --key '{nope}'", 1, "nope");
-    refused("rowq work --exec true --key ''", 2, "--key");
+    refused("rowq init --table keyed --claim advisory --lock-key '{nope}'", 1, "nope");
+    refused("rowq work --exec true --lock-key ''", 2, "--lock-key");
     refused("rowq ls --state sleeping", 2, "--state");
     refused("rowq ls --state dead --dead-letter a --queue b", 2, "--dead-letter");
     refused("rowq ls --state due --dead-letter failed", 2, "--dead-letter");
@@ -193,14 +193,14 @@ TEST_P(BadInput, options) {
     refused("rowq purge --older-than soon", 2, "--older-than");
     refused("rowq purge --older-than 1h", 2, "processed_at");
     refused("rowq init --claim best", 2, "--claim");
-    refused("rowq init --key x", 2, "--key");
+    refused("rowq init --lock-key x", 2, "--lock-key");
     refused("rowq init --distributed --claim row-lock", 2, "lease strategy");
     refused("rowq init --claim advisory --order queue", 2, "--order queue");
     refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
     refused("rowq register --order queue", 2, "--claim");
     refused("rowq register --remove --claim lease", 2, "--remove");
     refused("rowq register --claim lease --table nothing", 1, "no table nothing");
-    refused("rowq register --claim advisory --key '{nope}' --replace", 1, "nope");
+    refused("rowq register --claim advisory --lock-key '{nope}' --replace", 1, "nope");
 }
 
 TEST_P(BadInput, table_option_conflicts_with_config_file) {

@@ -39,7 +39,7 @@ protected:
 ROWQ_CASES(ControlTables, cases_of(ClaimStrategy::row_lock));
 
 TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed) {
-    const std::string keyed = drain + R"(--key "it's ?1 \\ é-{id}")";
+    const std::string keyed = drain + R"(--lock-key "it's ?1 \\ é-{id}")";
     const auto error = check(keyed, 1, "registered with the row-lock strategy");
     check("rowq init --claim advisory", 1, "--replace");
     check("rowq register --claim advisory", 1, "--replace");
@@ -49,7 +49,7 @@ TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed
     check("rowq register --show --json", 0, R"("lock_key":"it's ?1 \\ é-{id}")");
     check(keyed);
     check("rowq push x && " + drain, 0, "1 done");
-    check(drain + "--key '{id}'", 1, "--replace");
+    check(drain + "--lock-key '{id}'", 1, "--replace");
 
     folder.write("t.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
     check(drain + "--config t.toml", 1, "--claim row-lock --replace");
@@ -78,7 +78,7 @@ TEST_P(ControlTables, a_broker_checks_every_spelling_of_the_table) {
 
 TEST_P(ControlTables, one_of_several_conflicting_inits_replaces_a_dropped_table) {
     session().run("DROP TABLE rowq_jobs");
-    const std::string init = "rowq init --claim advisory --key ";
+    const std::string init = "rowq init --claim advisory --lock-key ";
     EXPECT_EQ(successes_of_concurrent({init + "a", init + "b", init + "c", init + "d"}), 1);
     check("rowq register --show", 0, "advisory");
 }

@@ -34,11 +34,11 @@ protected:
     [[nodiscard]] std::string strategy_option() const {
         return GetParam().strategy == ClaimStrategy::lease      ? "lease"
                : GetParam().strategy == ClaimStrategy::row_lock ? "row-lock"
-                                                                : "advisory --key 'job-{id}'";
+                                                                : "advisory --lock-key 'job-{id}'";
     }
-    // Returns the --key option that `rowq work` needs for advisory locks.
+    // Returns the --lock-key option that `rowq work` needs for advisory locks.
     [[nodiscard]] std::string key() const {
-        return GetParam().strategy == ClaimStrategy::advisory ? " --key 'job-{id}' " : " ";
+        return GetParam().strategy == ClaimStrategy::advisory ? " --lock-key 'job-{id}' " : " ";
     }
     [[nodiscard]] std::string work(const std::string& options) const {
         return "rowq work --poll-interval 20ms" + key() + options;

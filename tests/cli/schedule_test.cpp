@@ -21,7 +21,7 @@ ROWQ_CASES(ScheduleCommands, cases_where([](const Case& c) {
 
 TEST_P(ScheduleCommands, manage_a_schedule) {
     const std::string add =
-        "schedule add report --cron '30 2 1 1 *' --tz Asia/Kolkata --header a=b";
+        "schedule add report --cron '30 2 1 1 *' --time-zone Asia/Kolkata --header a=b";
     expect_output("schedule ls", 0, "There are no schedules");
     expect_output(add + " hello", 0, "-01-01 02:30:00 +05:30\n");
     expect_output(add + " hello", 0, "schedule report unchanged");
@@ -40,7 +40,8 @@ TEST_P(ScheduleCommands, manage_a_schedule) {
     expect_output("schedule run report", 1, "no such schedule");
     expect_output("schedule add x p", 2, "pass --cron or --every");
     expect_output("schedule add x --cron '61 * * * *' p", 2, "from 0 to 59");
-    expect_output("schedule add x --cron @daily --tz Berlin p", 2, "no time zone \"Berlin\"");
+    expect_output(
+        "schedule add x --cron @daily --time-zone Berlin p", 2, "no time zone \"Berlin\"");
     expect_output("schedule add x --every 1h --column nope=1 p", 1, "no column \"nope\"");
 }
 

@@ -112,7 +112,7 @@ TEST_P(StandardTable, keeps_the_lock_key_of_an_existing_table) {
     const std::string init = "rowq init --claim advisory";
     auto owner = broker();
     const auto key = [&] { return find_registration(owner, "rowq_jobs").value().lock_key; };
-    shell(init + " --key '{id}' && " + init + " && rowq register --claim advisory --replace");
+    shell(init + " --lock-key '{id}' && " + init + " && rowq register --claim advisory --replace");
     create_standard_table(owner, {.claim = ClaimStrategy::advisory});
     EXPECT_EQ(key(), "{id}");
     for (const std::string& command : {init, std::string("rowq register --claim advisory")}) {

@@ -110,6 +110,8 @@ if(TARGET rowq_cli)
     rowq_test_program(cli rowq_cli_tests 1 ${cli_tests})
     target_link_libraries(rowq_cli_tests PRIVATE rowq_cli_core)
     add_dependencies(rowq_cli_tests rowq_cli)
+    add_test(NAME cli.option_names
+        COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
 endif()
 
 # What `make check-asan` and `make check-tsan` build and run. Their -slow stages cover the rest.

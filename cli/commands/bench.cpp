@@ -25,8 +25,7 @@ struct BenchCommand {
 
 void check_bench_usage(const GlobalOptions& globals, const bench::Settings& settings) {
     using namespace std::chrono_literals;
-    if (globals.table_given)
-        throw UsageError("bench creates its own table and takes neither --table nor --config");
+    if (globals.table_given) throw UsageError("bench creates its own table and takes no --table");
     if (settings.duration < 100ms || settings.duration > 10min)
         throw UsageError("--duration must be between 100ms and 10m");
     if (settings.handler_time * 10 > settings.duration)

@@ -195,7 +195,7 @@ TEST_P(BadInput, options) {
     refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --lock-key x", 2, "--lock-key");
     refused("rowq init --distributed --claim row-lock", 2, "lease strategy");
-    refused("rowq init --claim advisory --order queue", 2, "--order queue");
+    refused("rowq init --claim advisory --order queue", 2, "--order");
     refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
     refused("rowq register --order queue", 2, "--claim");
     refused("rowq register --remove --claim lease", 2, "--remove");

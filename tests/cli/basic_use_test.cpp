@@ -124,26 +124,25 @@ TEST_P(CliStrictOrder, comes_from_options_and_from_the_file) {
         return ended.status == 0 ? ended.out : ended.err;
     };
     const std::string exec = "--table t --exec cat ";
-    EXPECT_EQ(order("queue = 'k'", exec + "--order queue"), "ba");
+    EXPECT_EQ(order("queue = 'k'", exec + "--order queue-relaxed"), "ba");
     EXPECT_EQ(order("queue = 'k'", exec + "--order queue"), "ab");
-    EXPECT_EQ(order("queue = 'k'\nfifo_order = 'strict-skip-dead'", exec + "--all-queues"), "ab");
+    EXPECT_EQ(order("queue = 'k'\norder = 'queue-skip-dead'", exec + "--all-queues"), "ab");
     EXPECT_EQ(order("partition_key = 'k'", exec + "--order key"), "ab");
-    const std::string by_key =
-        "partition_key = 'k'\n[[subscription]]\ntable = 't'\nexec = 'cat'\nordered_by_key = true\n";
-    EXPECT_EQ(order(by_key + "fifo_order = 'strict'", ""), "ab");
-    EXPECT_NE(order(by_key + "fifo_order = 'x'", "").find("must be relaxed"), std::string::npos);
+    const std::string by_key = "partition_key = 'k'\n[[subscription]]\ntable = 't'\nexec = 'cat'\n";
+    EXPECT_EQ(order(by_key + "order = 'key'", ""), "ab");
+    EXPECT_NE(order(by_key + "order = 'x'", "").find("must be none"), std::string::npos);
 }
 
 TEST_P(CliTest, all_queues_keeps_each_queue_in_order) {
     for (const char* group : {"a", "b"})
         static_cast<void>(
             run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --queue ") + group));
-    const auto work = run(
-        this->work("--drain --all-queues --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_QUEUE'"));
+    const auto work = run(this->work(
+        "--drain --all-queues --order queue --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_QUEUE'"));
     if (GetParam().strategy == ClaimStrategy::advisory) {
         EXPECT_EQ(work.status, 2);
         EXPECT_NE(
-            work.err.find("--order queue: a lock key and order by queue exclude each other"),
+            work.err.find("--order: a lock key and order by queue exclude each other"),
             std::string::npos)
             << work.err;
         return;
@@ -160,17 +159,17 @@ TEST_P(CliTest, exit_codes_are_outcomes) {
         "--drain --max-attempts 1 --dead-letter failed --exec 'read code; echo $code >>seen; "
         "if [ $code = kill ]; then kill -9 $$; fi; exit $code'"));
     EXPECT_EQ(work.status, 0) << work.err;
-    EXPECT_NE(work.err.find("1 done, 1 dropped, 0 retried, 3 dead"), std::string::npos) << work.err;
+    EXPECT_NE(work.err.find("1 done, 0 dropped, 0 retried, 4 dead"), std::string::npos) << work.err;
     EXPECT_NE(work.err.find("exit status 3"), std::string::npos) << work.err;
     EXPECT_NE(work.err.find("killed by signal 9"), std::string::npos) << work.err;
     EXPECT_EQ(lines("seen").size(), 5U);
     EXPECT_EQ(
         session().column("SELECT payload FROM rowq_jobs WHERE queue = 'failed' ORDER BY id"),
-        (std::vector<std::string>{"75", "3", "kill"}));
-    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 3);
+        (std::vector<std::string>{"65", "75", "3", "kill"}));
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 4);
     static_cast<void>(run("rowq push alive"));
     const auto dead = run("rowq ls --state dead --dead-letter failed --json --payload");
-    EXPECT_EQ(std::count(dead.out.begin(), dead.out.end(), '\n'), 3) << dead.out << dead.err;
+    EXPECT_EQ(std::count(dead.out.begin(), dead.out.end(), '\n'), 4) << dead.out << dead.err;
     EXPECT_EQ(dead.out.find("alive"), std::string::npos) << dead.out;
     EXPECT_NE(
         dead.out.find(R"("payload":"kill","queue":"failed","state":"dead")"), std::string::npos)

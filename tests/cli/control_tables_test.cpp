@@ -85,11 +85,11 @@ TEST_P(ControlTables, one_of_several_conflicting_inits_replaces_a_dropped_table)
 
 TEST_P(ControlTables, printed_sql_does_what_init_does) {
     drop_control_tables();
-    for (const std::string order : {"relaxed", "strict-skip-dead"}) {
+    for (const std::string order : {"queue-relaxed", "queue-skip-dead"}) {
         session().run("DROP TABLE rowq_jobs");
-        const auto script = run("rowq init --print --fifo-order " + order).out;
+        const auto script = run("rowq init --print --order " + order).out;
         session().run(script + script);
-        check("rowq register --show", 0, "FIFO order " + order);
+        check("rowq register --show", 0, "order " + order);
         EXPECT_EQ(check(drain + "--all-queues && " + drain).find("INDEX"), std::string::npos);
     }
     check("rowq migrate --json", 0, R"("applied":[])");

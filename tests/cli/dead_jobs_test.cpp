@@ -34,7 +34,7 @@ ROWQ_CASES(DeadJobs, cases_of(ClaimStrategy::lease));
 TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
     output("rowq push --queue mail x");
     const auto ended = run(work(
-        R"(--queue mail --drain --max-attempts 2 --exec 'printf "a\0\377\033\302\233b\n" >&2; exit 75')"));
+        R"(--queue mail --drain --backoff 0s..0s --max-attempts 2 --exec 'printf "a\0\377\033\302\233b\n" >&2; exit 75')"));
     EXPECT_NE(ended.err.find("\377\033"), std::string::npos) << ended.err;
     EXPECT_EQ(listed("rowq ls --state dead"), "1:dead:2 ");
     EXPECT_EQ(listed("rowq ls --queue other"), "");

@@ -63,8 +63,10 @@ TEST_P(Commands, have_their_whole_payload_though_their_worker_was_killed) {
 TEST_P(KilledWorkers, never_truncate_a_commands_payload) {
     for (int row = 0; row < 4; ++row) static_cast<void>(run(push_3_mb));
     for (std::size_t kills = 0; kills < 12; ++kills) {
-        const auto worker =
-            start("exec " + work("--workers 4 --exec 'n=$(wc -c); echo $n >>seen; exit 75'"));
+        const auto worker = start(
+            "exec " +
+            work(
+                "--workers 4 --backoff 0s..0s --max-attempts unlimited --exec 'n=$(wc -c); echo $n >>seen; exit 75'"));
         ASSERT_TRUE(eventually_says("seen", lines("seen").size() + 3));
         worker->signal(SIGSTOP);
         worker->signal(SIGKILL);

@@ -18,8 +18,8 @@ ROWQ_CASES(FairWork, cases_of(ClaimStrategy::lease));
 // The commands are slow enough that nothing is prefetched.
 TEST_P(FairWork, takes_turns_on_the_table_of_init) {
     push_two_tenants();
-    const auto worked = run(
-        "rowq work --table t --fair --key-weight a=2 --key-weight b=c=3 --drain --exec 'cat; sleep 0.01'");
+    const auto worked =
+        run("rowq work --table t --fair a=2 --fair b=c=3 --drain --exec 'cat; sleep 0.01'");
     EXPECT_EQ(worked.out, "aabb=cab");
     EXPECT_EQ(worked.err.find("index"), std::string::npos) << worked.err;
 }
@@ -34,7 +34,7 @@ TEST_P(FairWorkOptions, come_from_the_config_file) {
     push_two_tenants();
     std::ofstream(folder / "rowq.toml")
         << "[[subscription]]\ntable = 't'\nexec = 'cat; sleep 0.01'\n"
-           "fair = true\nkey_weights = { b = 2 }\n";
+           "fair = { b = 2 }\n";
     EXPECT_EQ(run("rowq work --config rowq.toml --drain").out, "abbb=caa");
 }
 
@@ -57,9 +57,8 @@ TEST_P(FairWorkOptions, are_checked) {
         EXPECT_NE(ended.err.find(words), std::string::npos) << ended.err;
     };
     fails("work --exec true --fair", "needs a partition key");
-    fails("work --exec true --key-weight a=2", "--fair");
-    fails("work --exec true --fair --key-weight a=0", "KEY=N");
-    fails("work --exec true --fair --key-weight a=1 --key-weight a=2", "already has a weight");
+    fails("work --exec true --fair a=0", "KEY=N");
+    fails("work --exec true --fair a=1 --fair a=2", "already has a weight");
     fails("work --exec true --timeout 0s --drain", "would fail every job");
     fails("init --partition-key", "no column partition_key");
 }

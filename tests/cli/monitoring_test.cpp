@@ -74,9 +74,9 @@ TEST_P(Monitoring, serves_metrics_and_probes_until_the_last_command_ends) {
 }
 
 TEST_P(Monitoring, a_port_in_use_stops_the_worker_before_any_claim) {
-    std::ofstream(folder / "rowq.toml") << "[[subscription]]\nqueue = 'idle'\nexec = 'true'\n";
-    const auto first =
-        start("exec rowq work -q --config rowq.toml --backlog-refresh off" + listen + "2>log");
+    std::ofstream(folder / "rowq.toml")
+        << "backlog_refresh = 'off'\n[[subscription]]\nqueue = 'idle'\nexec = 'true'\n";
+    const auto first = start("exec rowq work -q --config rowq.toml" + listen + "2>log");
     ASSERT_TRUE(find_port());
     EXPECT_TRUE(responds("/metrics", "rowq_workers{table=\"rowq_jobs\",queue=\"idle\"} 1"));
     EXPECT_EQ(fetch("/metrics").find("rowq_backlog_up"), std::string::npos);
@@ -158,8 +158,8 @@ TEST_P(MonitoringOutages, probes_answer_while_the_database_hangs_or_is_down) {
     const auto db = " --db '" + relay->url() + "'";
     ASSERT_EQ(run("rowq init" + db).status, 0);
     relay->hold_answers();
-    const auto worker =
-        start("exec " + work(db + listen + "--backlog-refresh 0s --exec true 2>log"));
+    folder.write("rowq.toml", "backlog_refresh = '0s'");
+    const auto worker = start("exec " + work(db + listen + "--config rowq.toml --exec true 2>log"));
     ASSERT_TRUE(find_port());
     EXPECT_TRUE(responds("/healthz", R"({"state":"starting","live":true)"));
     EXPECT_TRUE(fetch("/readyz").starts_with("HTTP/1.1 503"));

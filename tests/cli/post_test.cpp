@@ -326,7 +326,8 @@ TEST_P(PostingOnce, refuses_what_cannot_work) {
     refused(post("--batch 2"), "excludes");
     refused(post("--header 'Authorization hunter2'"), "header 1 is malformed");
     refused(post("--ca-file missing"), "CA file missing");
-    refused(post("--secret-env hunter2"), "is not set");
+    folder.write("env.toml", "[[subscription]]\npost = 'http://host'\nsecret_env = 'hunter2'\n");
+    refused("rowq work --config env.toml", "is not set");
     refused("rowq work --workers 2", "--workers requires --exec or --post");
     folder.write("flat.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
     refused(post("--config flat.toml"), "no failed_at column or dead status");
@@ -340,15 +341,16 @@ TEST_P(PostingOnce, retries_a_conflict_or_the_chosen_statuses) {
     EXPECT_TRUE(has(run(post("--drain")).err, "1 done, 0 dropped, 1 retried, 0 dead"));
     push("busy");
     push("wrong");
-    const auto chosen = run(post("--drain --max-attempts 2 --retry-statuses 422,5xx"));
-    EXPECT_TRUE(has(chosen.err, "0 done, 0 dropped, 1 retried, 2 dead")) << chosen.err;
+    const auto retrying = [&](const std::string& statuses) {
+        folder.write(
+            "rowq.toml", "[[subscription]]\nmax_attempts = 2\nretry_statuses = '" + statuses +
+                             "'\n[[subscription.kind]]\nname = ''\npost = '" + url() + "'\n");
+        return run("no_proxy='*' rowq work --drain --config rowq.toml").err;
+    };
+    EXPECT_TRUE(has(retrying("422,5xx"), "0 done, 0 dropped, 1 retried, 2 dead"));
     push("flaky");
-    folder.write(
-        "rowq.toml",
-        "[[subscription]]\ntable = 'rowq_jobs'\nretry_statuses = '429'\npost = '" + url() + "'\n");
-    const auto configured = run("no_proxy='*' rowq work --drain --config rowq.toml");
-    EXPECT_TRUE(has(configured.err, "0 retried, 1 dead")) << configured.err;
-    EXPECT_EQ(run(post("--drain --retry-statuses 200")).status, 2);
+    EXPECT_TRUE(has(retrying("429"), "0 retried, 1 dead"));
+    EXPECT_TRUE(has(retrying("200"), "rowq.toml:4:1: retry_statuses must list"));
 }
 
 TEST_P(PostingOnce, stores_no_credential_that_the_endpoint_echoes) {

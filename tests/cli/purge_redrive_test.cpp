@@ -28,9 +28,9 @@ TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     EXPECT_EQ(ended.status, 0) << ended.err;
     EXPECT_EQ(ended.out, "3 moved\n");
     EXPECT_EQ(ended.err, "");
-    const auto work =
-        run(this->work("--drain --queue again --max-attempts 2 --dead-letter failed"
-                       " --exec '(echo $ROWQ_ATTEMPT; cat) | paste -sd: >>seen; exit 75'"));
+    const auto work = run(
+        this->work("--drain --queue again --backoff 0s..0s --max-attempts 2 --dead-letter failed"
+                   " --exec '(echo $ROWQ_ATTEMPT; cat) | paste -sd: >>seen; exit 75'"));
     EXPECT_EQ(work.status, 0) << work.err;
     const std::vector<std::string> all{"1:1", "1:2", "1:3", "2:1", "2:2", "2:3"};
     auto seen = lines("seen");

@@ -169,6 +169,8 @@ exec = "env >>exec"
 [[subscription]]
 table = "rowq_jobs"
 queue = "hooks"
+[[subscription.kind]]
+name = "signed"
 post = "http://127.0.0.1:1/"
 secret_env = "SIGNING"
 )");
@@ -177,7 +179,6 @@ secret_env = "SIGNING"
         " rowq --password-command 'env >>password; echo unused' ";
     output_of(rowq + "--config rowq.toml push x");
     output_of(rowq + "--config rowq.toml work --drain");
-    output_of(rowq + "work --drain --post http://127.0.0.1:1/ --secret-env SIGNING");
     for (const std::string file : {"exec", "password"}) {
         const auto environment = output_of("cat " + file);
         EXPECT_TRUE(has(environment, "KEPT=1") && !has(environment, "MfKQ")) << file;

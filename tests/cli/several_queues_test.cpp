@@ -37,7 +37,12 @@ TEST_P(SeveralQueues, go_by_the_order_of_the_options) {
 TEST_P(SeveralQueues, go_by_weight) {
     fill("a");
     fill("b");
-    expect_turns(work("--queue a --queue b --queue-weights 1,3 --exec ") + exclusive, "babbbaaa");
+    folder.write(
+        "rowq.toml",
+        std::string("[defaults]\nworker_pool = 'main'\nexec = ") + exclusive +
+            "\n[[subscription]]\nqueue = 'a'\n[[subscription]]\nqueue = 'b'\nweight = 3\n"
+            "[[worker_pool]]\nname = 'main'\nworkers = 1\n");
+    expect_turns("rowq work --config rowq.toml", "babbbaaa");
 }
 
 TEST_P(SeveralQueues, share_a_pool_of_the_configuration_file) {
@@ -48,7 +53,7 @@ TEST_P(SeveralQueues, share_a_pool_of_the_configuration_file) {
     folder.write(
         "rowq.toml",
         subscription + "\nqueue = 'a'\n" + subscription +
-            "\nqueue = 'b'\npool_priority = -1\n[[worker_pool]]\nname = 'main'\nworkers = 1\n");
+            "\nqueue = 'b'\npriority = -1\n[[worker_pool]]\nname = 'main'\nworkers = 1\n");
     expect_turns("rowq work --config rowq.toml", "bbbbaaaa");
 }
 
@@ -66,8 +71,6 @@ TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
         EXPECT_NE(ended.err.find(text), std::string::npos) << options << ended.err;
     };
     refused("--exec true --queue a --queue a", "given twice");
-    refused("--exec true --queue a --queue b --queue-weights 1", "one weight for each");
-    refused("--exec true --queue a --queue b --queue-weights 1,0", "--queue-weights");
     refused("--exec true --queue a --queue b --all-queues", "--all-queues");
     folder.write("rowq.toml", "[[subscription]]\nexec = 'true'\nworker_pool = 'main'\n");
     refused("--config rowq.toml", "there is no [[worker_pool]]");

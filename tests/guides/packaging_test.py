@@ -52,7 +52,7 @@ class Packaging(unittest.TestCase):
     def test_configuration_works_also_with_its_commented_parts(self):
         environment = {**os.environ, "ROWQ_DB": f"sqlite:{self.folder}/app.db"}
         run(ROWQ, "init", env=environment)
-        text = (ROOT / "packaging/rowq.toml").read_text()
+        text = (ROOT / "packaging/rowq.toml").read_text().replace("/var/lib/rowq", ".")
         config = self.folder / "rowq.toml"
         for variant in text, re.sub(r"(?m)^#(?=\S)", "", text):
             config.write_text(variant)

@@ -1,4 +1,4 @@
-"""Runs every command of docs/tutorial/tutorial.md in one shell, and compares the output that it shows."""
+"""Runs every command of a tutorial in one shell, and compares the output that it shows."""
 
 import os
 import tempfile
@@ -15,16 +15,23 @@ until python3 -c 'import urllib.request as r; r.urlopen("http://127.0.0.1:8642/"
 
 
 class Tutorial(unittest.TestCase):
-    def test_commands(self):
+    def follow(self, page):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "rowq").symlink_to(ROWQ)
-        script = "".join(code_blocks("tutorial/tutorial.md", "sh"))
+        script = "".join(code_blocks(page, "sh"))
         script = script.replace("rowq ui &", "rowq ui &" + VISIT)
         environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": folder,
                        "no_proxy": "127.0.0.1"}
         # timeout signals its whole process group, so that no worker outlives a failed test.
         trap = "trap 'kill 0' ERR\n"
-        output = run("timeout", "100", "bash", "-c", trap + script, env=environment).stdout
-        for shown in code_blocks("tutorial/tutorial.md", "text"):
+        done = run("timeout", "100", "bash", "-c", trap + script, env=environment)
+        output = done.stdout + done.stderr
+        for shown in code_blocks(page, "text"):
             self.assertIn(shown, output)
-        self.assertIn("the mail server is down", output)
+        return output
+
+    def test_first_steps(self):
+        self.assertIn("the mail server is down", self.follow("tutorial/tutorial.md"))
+
+    def test_deployment(self):
+        self.assertIn("exit status 65: the card has expired", self.follow("tutorial/deployment.md"))

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""option_names.py ROWQ: compares the option names of C++, the CLI and TOML with one list.
+
+Each name is written once, so an option cannot get a second name without changing the list.
+"""
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+HEADERS = Path(__file__).resolve().parents[2] / "include/rowq"
+
+# For each subject: the interfaces, and the options that exactly these have.
+NAMES = {
+    "worker": {
+        "c++ cli toml": """backoff batch batch_wait dead_letter fair grace keep_dead keep_done lease
+            max_attempts on_connect order poll_interval timeout workers""",
+        "c++ toml": """connect_timeout max_in_flight pool_size priority sql statement_timeout
+            sync_settle weight""",
+        "c++ cli": "drain",
+        # In C++, these are arguments or part of the handler.
+        "cli toml": """all_queues ca_file db exec headers kind listen log_format password_command post
+            queue row_json secret_file table""",
+        "c++": """clock dialect max_workers middleware observer on_decode_error on_failure password
+            use_control_tables""",
+        "cli": "check config id json lock_key nowait quiet verbose version",
+        "toml": """backlog_refresh cwd db_env defaults env limit retry_statuses route schedule
+            secret_env subscription worker_pool""",
+    },
+    "kind": {
+        "c++ toml": "aliases backoff max_attempts timeout",
+        "c++": "middleware on_failure",
+        "toml": "ca_file cwd env exec headers name post retry_statuses secret_env secret_file",
+    },
+    "schedule": {
+        "c++ cli toml": """columns cron every headers kind max_missed missed overlap partition_key
+            priority queue time_zone""",
+        "c++ toml": "name payload",
+        "toml": "route table",
+    },
+    "limit": {
+        "c++ cli toml": "burst concurrency per_partition_key queue rate",
+        "c++": "jobs period",
+        "cli": "remove",
+        "toml": "route table",
+    },
+    "table": {
+        "c++ toml": """attempt bucket created_at due_at errors failed_at header_columns headers
+            isolation kind last_error lock_key locked_at locked_by locked_until null_queue order
+            order_by partition_key payload priority processed_at queue status unique_key where""",
+        "c++": "row_json",
+        "toml": "id name",
+    },
+}
+
+# A flag or method that adds one element is the singular of its list.
+PLURALS = {"alias": "aliases", "column": "columns", "header": "headers",
+           "header_column": "header_columns"}
+
+
+def rowq(*arguments, text=""):
+    done = subprocess.run([sys.argv[1], *arguments], input=text, capture_output=True, text=True)
+    return done.stdout + done.stderr
+
+
+def setters(header, name):
+    return re.findall(rf"(?m)^    (?:\S+ constexpr )?{name}&? (?!with\b)(\w+)\(",
+                      (HEADERS / header).read_text())
+
+
+def members(header, name):
+    body = re.search(rf"(?s)struct (?:ROWQ_API )?{name} {{(.*?)\n}};", (HEADERS / header).read_text())
+    return re.findall(r"(?m)^    \w[^(=\n]* (\w+) =\s", body[1])
+
+
+def flags(*command):
+    found = re.findall(r"(?m)^  (?:-\w,)?--([\w-]+)", rowq(*command, "--help"))
+    return [flag.replace("-", "_") for flag in found if flag != "help"]
+
+
+def keys(heading):
+    """The error about a key that resembles no other lists them all."""
+    error = rowq("ls", "--config", "/dev/stdin", text=f"{heading}\n0000000000 = 1")
+    return re.search(r"the keys are (.*)", error)[1].split(", ")
+
+
+FOUND = {
+    "worker": {
+        "c++": setters("broker.hpp", "BrokerOptions") + setters("subscription.hpp", "Subscription")
+        + members("worker_pool.hpp", "PoolShare"),
+        "cli": flags() + flags("work"),
+        "toml": keys("") + keys("[[subscription]]")},
+    "kind": {
+        "c++": setters("kinds.hpp", "Kind&"),
+        "toml": keys("[[subscription]]\n[[subscription.kind]]")},
+    "schedule": {
+        "c++": members("schedule.hpp", "Schedule"),
+        "cli": flags("schedule", "add"),
+        "toml": keys("[[schedule]]")},
+    "limit": {
+        "c++": members("limit.hpp", "Limit") + members("limit.hpp", "Rate"),
+        "cli": flags("limit"),
+        "toml": keys("[[limit]]")},
+    "table": {"c++": setters("table.hpp", "Table"), "toml": keys("[[table]]")},
+}
+
+
+def problems():
+    reference = (HEADERS.parents[1] / "docs/interfaces/configuration.md").read_text()
+    for subject, interfaces in FOUND.items():
+        for interface, names in interfaces.items():
+            found = {PLURALS.get(name, name) for name in names}
+            listed = {name for having, words in NAMES[subject].items() for name in words.split()
+                      if interface in having.split()}
+            for name in sorted(found ^ listed):
+                yield f"{subject}, {interface}: {name} is {'not listed' if name in found else 'missing'}"
+        for key in interfaces["toml"]:
+            if not re.search(rf"[`\[]{key}[`\]]", reference):
+                yield f"{subject}: configuration.md does not describe {key}"
+
+
+sys.exit("\n".join(problems()) or None)

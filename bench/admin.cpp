@@ -95,7 +95,8 @@ using Call = std::function<void()>;
 // The slowest of these is reported.
 std::vector<Call> first_pages(const rowq::Admin& admin, const std::optional<std::string>& queue) {
     std::vector<Call> calls;
-    for (const std::string state : {"", "due", "delayed", "running", "done", "dead"}) {
+    for (const std::string state :
+         {"", "due", "scheduled", "retrying", "running", "done", "dead", "cancelled"}) {
         const rowq::JobQuery query{{rowq::parse_job_state(state), queue}, 50, "", 200};
         calls.emplace_back([=] { static_cast<void>(admin.list(query)); });
     }
@@ -104,7 +105,7 @@ std::vector<Call> first_pages(const rowq::Admin& admin, const std::optional<std:
 
 std::vector<Call> later_pages(const rowq::Admin& admin) {
     std::vector<Call> calls;
-    for (const auto state : {JobState::due, JobState::delayed, JobState::done, JobState::dead}) {
+    for (const auto state : {JobState::due, JobState::scheduled, JobState::done, JobState::dead}) {
         rowq::JobQuery query{{state}, 10'000};
         for (int page = 0; page < 3; ++page) query.cursor = admin.list(query).next_cursor;
         query.limit = 50;

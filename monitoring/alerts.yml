@@ -2,6 +2,7 @@
 # docs/operate/metrics.md.
 #
 # Every process reports the same rowq_queue_* values for a table, so the rules take their maximum.
+# A kind's counters appear with its first job, so increase() alone would miss that job's outcome.
 groups:
   - name: rowq
     rules:
@@ -28,7 +29,7 @@ groups:
 
       - alert: RowqNoWorkers
         expr: |
-          max by (job, table, queue) (rowq_queue_jobs{state="due"}) > 0
+          max by (job, table, queue) (rowq_queue_jobs{state=~"due|deferred"}) > 0
             and max by (job, table, queue) (rowq_queue_workers) == 0
             unless max by (job, table, queue) (rowq_queue_paused) == 1
         for: 5m
@@ -61,8 +62,18 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the attempts in queue {{ $labels.queue }} fail. rowq ls shows the errors."
 
+      - alert: RowqJobsRetrying
+        expr: max by (job, table, queue) (rowq_queue_jobs{state="retrying"}) > 100
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Many jobs of queue {{ $labels.queue }} are backing off. rowq ls --state retrying shows why.
+
       - alert: RowqJobsDying
-        expr: sum by (job, table, queue) (increase(rowq_jobs_settled_total{outcome="dead_letter"}[15m])) > 0
+        expr: |
+          sum by (job, table, queue) (increase(rowq_jobs_settled_total{outcome="dead_letter"}[15m])) > 0
+            or sum by (job, table, queue) (
+              rowq_jobs_settled_total{outcome="dead_letter", kind!=""} unless rowq_jobs_settled_total offset 15m) > 0
         labels: {severity: warning}
         annotations:
           summary: Jobs of queue {{ $labels.queue }} have failed for good. Fix the cause, then run rowq redrive.
@@ -75,7 +86,10 @@ groups:
           summary: A handler of queue {{ $labels.queue }} on {{ $labels.instance }} ignores its timeout. Restart the process.
 
       - alert: RowqLeasesLost
-        expr: sum by (job, table, queue) (increase(rowq_leases_lost_total[15m])) > 0
+        expr: |
+          sum by (job, table, queue) (increase(rowq_leases_lost_total[15m])) > 0
+            or sum by (job, table, queue) (
+              rowq_leases_lost_total{kind!=""} unless rowq_leases_lost_total offset 15m) > 0
         labels: {severity: warning}
         annotations:
           summary: Jobs of queue {{ $labels.queue }} lost their lease or lock and may have run twice. Run rowq doctor.

@@ -12,7 +12,7 @@ const token = 'correct-horse-battery-staple';
 // Jobs 1 to 4 die with their payload as the error, and job 5 runs until the tests end.
 rowq(['init']);
 rowq(['push', '--queue', 'mail', '--lines'], 'mailbox full\nmailbox full\nmailbox full\n');
-rowq(['push', '--queue', markup, markup]);
+rowq(['push', '--queue', markup, '--kind', markup, markup]);
 for (const queue of ['mail', markup]) {
     rowq(['work', '--queue', queue, '--drain', '--max-attempts', '1', '--exec', 'cat >&2; exit 1']);
 }
@@ -65,7 +65,8 @@ const scenarios = {
         await page.getByRole('button', { name: /^Delete the jobs .*<img/ }).click();
         await check('dialog', 'Delete 1 job?');
         await page.keyboard.press('Escape');
-        rowq(['schedule', 'add', markup, '--cron', '@yearly', '--tz', 'Europe/Berlin', 'x']);
+        rowq(['schedule', 'add', markup, '--kind', 'report',
+            '--cron', '@yearly', '--tz', 'Europe/Berlin', 'x']);
         await openSection('Schedules');
         await page.getByRole('button', { name: /^Pause schedule/ }).click();
         await page.getByRole('button', { name: /^Resume schedule/ }).waitFor();
@@ -110,20 +111,20 @@ const scenarios = {
         assert.ok(!isPaused());
     },
 
-    async 'a limit is set and removed in dialogs'() {
+    async 'a limit is set and deleted in dialogs'() {
         await button('Set a limit').click();
         await page.getByRole('textbox', { name: 'Queue' }).fill('mail');
         await page.getByRole('textbox', { name: 'Rate' }).fill('600/m');
         await button('Set limit').click();
-        await button('Remove the limit of mail').click();
+        await button('Delete the limit of mail').click();
         assert.match(rowq(['limit', '--json']), /"rate":"600\/m"/);
-        await button('Remove').click();
-        await see('Removed the limit');
+        await button('Delete').click();
+        await see('Deleted the limit');
         assert.equal(rowq(['limit', '--json']), '');
     },
 
     async 'filters and pages have URLs, and live updates keep typed text'() {
-        await page.goto(`${home}jobs?state=delayed&queue=later`);
+        await page.goto(`${home}jobs?state=scheduled&queue=later`);
         await link('Next page').click();
         await see('5 jobs on this page');
         await page.keyboard.type('/reminder');
@@ -131,9 +132,30 @@ const scenarios = {
         await see('6 jobs on this page');
         await page.keyboard.type(' 29\n');
         await see('2 jobs on this page');
-        assert.equal(page.url(), `${home}jobs?state=delayed&queue=later&search=reminder+29`);
+        assert.equal(page.url(), `${home}jobs?state=scheduled&queue=later&search=reminder+29`);
         await page.goBack();
         await see('6 jobs on this page');
+    },
+
+    async 'retrying all jobs of a kind leaves scheduled jobs and other kinds alone'() {
+        for (const kind of ['welcome', 'receipt']) {
+            rowq(['push', '--queue', 'later', '--kind', kind, '--delay', '1h', '--lines'], 'a\nb\n');
+        }
+        run('sqlite3', ['-cmd', '.timeout 60000', 'rowq.db',
+            "UPDATE rowq_jobs SET attempt = 2 WHERE payload = 'a'"]);
+        await openSection('Queues');
+        await link('welcome').waitFor();
+        await audit(page, 'kinds');
+        await link('receipt').click();
+        await page.locator('.tabs a', { hasText: 'Retrying' }).click();
+        await see('1 job on this page');
+        await page.getByRole('combobox', { name: 'Kind' }).selectOption('welcome');
+        await link('welcome').waitFor();
+        await audit(page, 'retrying');
+        await button('Retry all now…').click();
+        await button('Retry 1 job').click();
+        await see('Retried 1 job');
+        assert.deepEqual(jobs('--kind', 'welcome').map(({ state }) => state), ['due', 'scheduled']);
     },
 
     async 'a running job keeps its large numbers, and can be cancelled'() {
@@ -141,7 +163,7 @@ const scenarios = {
         await page.locator('pre', { hasText: '"account": 9007199254740993,' }).first().waitFor();
         await button('Cancel').click();
         await button('Cancel job').click();
-        await page.locator('h1 .badge', { hasText: 'dead' }).waitFor();
+        await page.locator('h1 .badge', { hasText: 'cancelled' }).waitFor();
     },
 
     async 'an outage is shown and ends by itself, on a read-only table without control tables'() {

@@ -41,15 +41,18 @@ TEST_P(JobActions, ls_fills_its_limit_and_names_the_next_page) {
 
 TEST_P(JobActions, filters_select_the_jobs_to_change) {
     expect("seq 3 | rowq push -q --lines --delay 1h; rowq push -q --queue other x", 0, "");
-    expect("rowq retry --all --dry-run", 0, "3 would be retried\n");
+    expect("rowq retry --all", 0, "0 retried\n", "--state scheduled");
+    session().run("UPDATE rowq_jobs SET attempt = 2 WHERE id = 2");
+    expect("rowq retry --state scheduled --dry-run", 0, "2 would be retried\n");
     expect("rowq retry --search 2", 0, "1 retried\n");
     expect("rowq retry --queue other", 0, "0 retried\n", "rowq redrive");
     expect(
-        "rowq cancel --state delayed --dry-run --json", 0, "{\"cancelled\":2,\"dry_run\":true}\n");
-    expect("rowq cancel --state delayed", 0, "2 cancelled\n");
+        "rowq cancel --state scheduled --dry-run --json", 0,
+        "{\"cancelled\":2,\"dry_run\":true}\n");
+    expect("rowq cancel --state scheduled", 0, "2 cancelled\n");
     expect("rowq redrive", 0, "0 moved\n", "skipped 2 cancelled jobs");
     expect("rowq redrive 1", 0, "1 moved\n");
-    expect(ids_of("--error 'cancelled by an operator' --state dead"), 0, "3\n");
+    expect(ids_of("--state cancelled"), 0, "3\n");
     expect("rowq delete --queue default --limit 2", 0, "2 deleted\n");
     expect("rowq delete --all --json", 0, "{\"deleted\":2}\n");
 }
@@ -71,7 +74,7 @@ TEST_P(JobActions, cancel_stops_a_running_job) {
     ASSERT_TRUE(eventually([&] { return run(ids_of("--state running")).out == "1\n"; }));
     expect("rowq cancel --all", 0, "0 cancelled\n");
     expect("rowq cancel 1 --wait 60s", 0, "job 1 was cancelled\n");
-    expect(ids_of("--state dead"), 0, "1\n");
+    expect(ids_of("--state cancelled"), 0, "1\n");
 }
 
 TEST_P(JobActions, dead_letters_need_no_destination) {
@@ -83,6 +86,55 @@ TEST_P(JobActions, dead_letters_need_no_destination) {
     expect("rowq redrive --dead-letter failed", 0, "1 moved\n", "--to");
     expect(ids_of("--queue mail"), 0, "1\n");
     expect("rowq purge --older-than 0s --state dead --dead-letter failed", 0, "1 deleted\n");
+}
+
+TEST_P(JobActions, kinds_are_shown_and_select_jobs) {
+    expect("rowq push -q --kind mail a; rowq push -q --kind Mail b; rowq push -q c", 0, "");
+    expect("rowq schedule add s -q --cron @yearly --kind mail d; rowq schedule run s", 0, "4\n");
+    expect(ids_of("--kind mail"), 0, "1 4\n");
+    for (const std::string command :
+         {"show 1", "show 1 --json", "explain 1", "schedule ls", "schedule ls --json",
+          "stats --json"})
+        expect("rowq " + command + " | grep mail >/dev/null", 0, "");
+    expect("rowq cancel --kind Mail", 0, "1 cancelled\n");
+    expect(
+        "rowq stats | awk '{print $1, $2, $8}'", 0,
+        "QUEUE/KIND DUE CANCELLED\ndefault 3 1\nMail 0 1\nmail 2 0\n");
+}
+
+TEST_P(JobActions, push_takes_a_time_with_an_offset) {
+    expect(
+        "rowq push -q x --at 2099-01-31T09:00+01:00; rowq push -q x --at '2099-01-31 03:00:00 -05'",
+        0, "");
+    expect("rowq ls --state scheduled --json | grep -c '2099-01-31 08:00:00.000000Z'", 0, "2\n");
+    expect("rowq push x --at 2099-01-31T09:00:00", 2, "", "UTC offset");
+}
+
+class JobActionsEverywhere : public JobActions {};
+ROWQ_EVERY_CASE(JobActionsEverywhere);
+
+TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
+    expect("rowq init -q --with unique-keys --claim " + strategy_option(), 0, "");
+    expect(
+        "rowq push -q --queue typo --unique k a; rowq push -q --unique k b; rowq push -q --queue typo --delay 1h c",
+        0, "");
+    expect("rowq move --queue typo --to default", 0, "2 moved\n");
+    expect("rowq move 1 --to default", 1, "0 moved\n", "in that queue already");
+    expect(ids_of("--queue default --state deferred"), 0, "1\n");
+    expect(ids_of("--queue default --state due"), 0, "2\n");
+    expect(ids_of("--queue default --state scheduled"), 0, "3\n");
+    EXPECT_EQ(run(work("--drain --workers 2 --exec cat")).out, "ba");
+}
+
+TEST_P(JobActionsEverywhere, init_says_how_to_add_the_kind_column) {
+    session().run("ALTER TABLE rowq_jobs DROP COLUMN kind");
+    const auto advice = run("rowq init --claim " + strategy_option() + " | grep ^ALTER").out;
+    expect("rowq push x && rowq stats >/dev/null", 0, "1\n");
+    expect("rowq push x --kind mail", 2, "", "ADD COLUMN kind");
+    session().run(advice);
+    expect("rowq push x --kind mail", 0, "2\n");
+    session().run("ALTER TABLE rowq_jobs RENAME COLUMN kind TO job_class");
+    expect("rowq adopt rowq_jobs | grep ^kind", 0, "kind = \"job_class\"\n");
 }
 
 }} // namespace rowq::test

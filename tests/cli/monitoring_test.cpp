@@ -122,11 +122,11 @@ TEST_P(Monitoring, a_command_continues_the_trace_of_its_job_only) {
     const auto ended =
         run("export TRACEPARENT=" + parent +
             " TRACESTATE=a=1 && rowq push chain"
-            " && rowq push x --traceparent " +
+            " && TRACEPARENT=" +
             other_parent +
-            " --tracestate b=2"
+            " TRACESTATE=b=2 rowq push x"
             " && rowq push x --header traceparent=" +
-            other_parent + " && rowq push x --traceparent '' && TRACEPARENT=bad rowq push x && " +
+            other_parent + " && TRACEPARENT= rowq push x && TRACEPARENT=bad rowq push x && " +
             work(R"~(--drain --exec 'echo "${TRACEPARENT-none} ${TRACESTATE-none}" >>seen;)~"
                  R"~( [ "$(cat)" != chain ] || rowq push x')~"));
     ASSERT_EQ(ended.status, 0) << ended.err;
@@ -141,7 +141,7 @@ TEST_P(Monitoring, a_batch_gets_a_trace_only_if_all_jobs_share_it) {
         work("--drain --batch 2 --batch-wait 1m --exec 'echo ${TRACEPARENT-none} >>seen'");
     const auto ended =
         run("export TRACEPARENT=" + parent + " && seq 2 | rowq push --lines && " + batch +
-            " && rowq push x && rowq push x --traceparent " + other_parent + " && " + batch);
+            " && rowq push x && TRACEPARENT=" + other_parent + " rowq push x && " + batch);
     ASSERT_EQ(ended.status, 0) << ended.err;
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{parent, "none"}));
 }

@@ -176,7 +176,7 @@ TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
 TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
     const std::string queue = R"( --queue $'a\r\nEvil: 1' )";
     const std::string trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
-    push(queue + "--header type=Paid --traceparent " + trace + " '{\"a\": 1}'");
+    push(queue + "--header type=Paid --header traceparent=" + trace + " '{\"a\": 1}'");
     folder.write("secret", std::string(webhook_secret) + "\n");
     folder.write("headers", "Authorization: Bearer token\n\nX-One: 1\n");
     const auto ended =

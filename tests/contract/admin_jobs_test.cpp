@@ -86,12 +86,12 @@ protected:
         std::ranges::sort(ids);
         return fmt::format("{}", fmt::join(ids, " "));
     }
-    // Returns "queue due/delayed/running/done/dead" for each queue.
+    // Returns "queue due/scheduled/running/done/dead" for each queue.
     static std::string counted(const Admin& admin, bool exact = false) {
         std::vector<std::string> queues;
         for (const auto& each : admin.stats({exact}).queues)
             queues.push_back(fmt::format(
-                "{} {}/{}/{}/{}/{}", each.queue, to_string(each.due), to_string(each.delayed),
+                "{} {}/{}/{}/{}/{}", each.queue, to_string(each.due), to_string(each.scheduled),
                 each.running ? to_string(*each.running) : "-", to_string(each.done),
                 to_string(each.dead)));
         return fmt::format("{}", fmt::join(queues, ", "));
@@ -113,7 +113,9 @@ protected:
         JobFilter by_id;
         for (std::int64_t id = 1; id <= rows; ++id) by_id.ids.emplace_back(id);
         const auto all = all_pages(admin, by_id, 150);
-        for (const std::string state : {"", "due", "delayed", "running", "done", "dead", "other"}) {
+        for (const std::string state :
+             {"", "due", "scheduled", "retrying", "running", "done", "dead", "cancelled",
+              "other"}) {
             for (const std::string queue : {"", "b"}) {
                 JobFilter filter{parse_job_state(state)};
                 if (!queue.empty()) filter.queue = queue;
@@ -149,7 +151,7 @@ TEST_P(AdminJobs, each_job_has_one_state) {
     EXPECT_EQ(counted(jobs), "q 2/2/1/1/1, r 0/1/0/0/0");
     EXPECT_EQ(jobs.stats().queues.at(0).oldest_due, jobs.find(2).value().job.due_at);
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 2");
-    EXPECT_EQ(listed(jobs, {JobState::delayed}), "3 5 7");
+    EXPECT_EQ(listed(jobs, {JobState::scheduled}), "3 5 7");
     EXPECT_EQ(listed(jobs, {JobState::running}), "4");
     EXPECT_EQ(listed(jobs, {JobState::done}), "6");
     EXPECT_EQ(listed(jobs, {JobState::dead}), "8");
@@ -182,6 +184,8 @@ TEST_P(AdminJobs, pages_are_complete_with_any_index) {
             time_if("i % 7 < 3", long_ago), time_if("i % 7 < 6", far_ahead),
             time_if("i % 11 = 0", far_ahead), time_if("i % 17 = 0", long_ago),
             time_if("i % 19 = 0", long_ago)));
+    session().run("UPDATE work SET attempt = 2 WHERE id % 5 = 0");
+    fail("id % 3 = 0", std::string(cancelled_message));
     const auto with_status =
         flat_work()
             .queue("queue")
@@ -258,26 +262,29 @@ TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
             "CASE WHEN i = 2 THEN 'r' ELSE 'q' END, {}, {}, {}", time_if("i <= 4", far_ahead),
             time_if("i = 6", far_ahead), time_if("i > 6", long_ago)));
     const Admin jobs = admin(work());
-    EXPECT_EQ(jobs.retry_now({}, {.dry_run = true}), 4);
+    EXPECT_EQ(jobs.retry_now({}), 0) << "none has failed";
+    EXPECT_EQ(jobs.retry_now({JobState::scheduled}, {.dry_run = true}), 4);
     EXPECT_EQ(jobs.retry_now({.ids = {1, 5, "x"}}, {.dry_run = true}), 1);
     EXPECT_EQ(jobs.retry_now({.ids = {"x"}}), 0);
     std::int64_t progress = 0;
     EXPECT_EQ(
-        jobs.retry_now({.queue = "q"}, {.limit = 2, .progress = [&](auto n) { progress = n; }}), 2);
+        jobs.retry_now(
+            {JobState::scheduled, "q"}, {.limit = 2, .progress = [&](auto n) { progress = n; }}),
+        2);
     EXPECT_EQ(progress, 2);
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 3 5");
 
     EXPECT_EQ(jobs.cancel_all({.queue = "q"}), 4);
-    EXPECT_EQ(listed(jobs, {.error = std::string(cancelled_message)}), "1 3 4 5");
+    EXPECT_EQ(listed(jobs, {JobState::cancelled}), "1 3 4 5");
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {1, 8}}), 1);
-    EXPECT_EQ(jobs.redrive(), 1) << "cancelled jobs stay dead";
+    EXPECT_EQ(jobs.redrive(), 1) << "cancelled jobs stay cancelled";
     EXPECT_EQ(jobs.redrive({.ids = {1}}, {}, "r"), 1);
-    EXPECT_EQ(jobs.redrive({.error = std::string(cancelled_message)}, {.limit = 1}), 1);
-    EXPECT_EQ(counted(jobs), "q 2/0/1/0/2, r 1/1/0/0/0");
+    EXPECT_EQ(jobs.redrive({JobState::cancelled}, {.limit = 1}), 1);
+    EXPECT_EQ(counted(jobs), "q 2/0/1/0/0, r 1/1/0/0/0");
 
     EXPECT_TRUE(is_rejected([&] { jobs.retry_now({JobState::dead}); }));
     EXPECT_TRUE(is_rejected([&] { jobs.remove_all({JobState::running}); }));
-    EXPECT_EQ(jobs.remove_all({JobState::dead}), 2);
+    EXPECT_EQ(jobs.remove_all({JobState::cancelled}), 2);
     EXPECT_EQ(jobs.remove_all({}), 4);
     EXPECT_EQ(listed(jobs, {}), "6");
 }
@@ -338,7 +345,8 @@ TEST_P(AdminJobs, text_ids_and_a_last_error_column_work) {
     EXPECT_EQ(jobs.find(id + "c").value().job.last_error.value_or("").size(), 3'001U);
     EXPECT_EQ(jobs.cancel_all({.ids = {id + "a", "nonsense"}}), 1);
     EXPECT_EQ(jobs.redrive({.error = group.error}), 2);
-    EXPECT_EQ(counted(jobs), " 2/0/-/0/1");
+    EXPECT_EQ(counted(jobs), " 2/0/-/0/0");
+    EXPECT_EQ(jobs.stats().queues.at(0).cancelled.value, 1);
 }
 
 TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
@@ -353,7 +361,7 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     const Admin jobs = admin(flat_work().queue("queue").failed_at("failed"));
     EXPECT_EQ(counted(jobs, true), "big 596/39353/3/0/8, small 1/39/0/0/0");
     const auto unindexed = jobs.stats().queues.at(0);
-    EXPECT_EQ(unindexed.delayed.accuracy, Count::Accuracy::estimate);
+    EXPECT_EQ(unindexed.scheduled.accuracy, Count::Accuracy::estimate);
     EXPECT_NE(unindexed.dead.accuracy, Count::Accuracy::exact);
     const auto page = jobs.list({{.search = "absent"}});
     EXPECT_TRUE(page.jobs.empty() && !page.next_cursor.empty());
@@ -366,11 +374,30 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     EXPECT_EQ(grouped(jobs), "=8 in big");
     EXPECT_EQ(all_pages(jobs, {JobState::due}, 1'000).size(), 597U);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1 2 3");
-    EXPECT_EQ(jobs.retry_now({.queue = "small"}), 39);
+    EXPECT_EQ(jobs.retry_now({JobState::scheduled, "small"}), 39);
     EXPECT_EQ(jobs.redrive({}, {.limit = 7}), 7);
     EXPECT_EQ(listed(jobs, {JobState::dead}), "36234");
     session().run("UPDATE work SET id = 1000000000 WHERE id = 40000"); // spoils the sample
-    EXPECT_EQ(to_string(jobs.stats().queues.at(0).delayed), "10000+");
+    EXPECT_EQ(to_string(jobs.stats().queues.at(0).scheduled), "10000+");
+}
+
+TEST_P(AdminJobs, large_counts_tell_kinds_and_retries_apart) {
+    create_work();
+    session().run("CREATE INDEX work_claim ON work (queue, priority, due, id)");
+    generate(
+        40'000, "status, attempt, due",
+        fmt::format(
+            "CASE WHEN i % 4 = 0 THEN 'a' ELSE 'A' END, CASE WHEN i > 200 THEN 2 ELSE 1 END, COALESCE({}, {})",
+            time_if("i <= 8", long_ago), time_if("true", far_ahead)));
+    const Admin jobs = admin(flat_work().queue("queue").kind("status"));
+    const auto queue = jobs.stats().queues.at(0);
+    EXPECT_EQ(to_string(queue.scheduled), "192+");
+    EXPECT_EQ(to_string(queue.retrying), "~39000");
+    ASSERT_EQ(queue.kinds.size(), 2U);
+    EXPECT_EQ(to_string(queue.kinds[1].jobs.at(JobState::due)), "2");
+    EXPECT_EQ(to_string(queue.kinds[1].jobs.at(JobState::scheduled)), "48+");
+    EXPECT_EQ(to_string(queue.kinds[0].jobs.at(JobState::retrying)), "~29000");
+    EXPECT_EQ(listed(jobs, {.state = JobState::due, .kind = "a"}), "4 8");
 }
 
 class AdminOfLockedTable : public AdminJobs {};
@@ -389,6 +416,49 @@ TEST_P(AdminOfLockedTable, says_so_instead_of_waiting) {
 
 class AdminBesideWorkers : public AdminJobs {};
 ROWQ_EVERY_CASE(AdminBesideWorkers);
+
+TEST_P(AdminBesideWorkers, a_move_skips_a_running_job_that_no_heartbeat_shows) {
+    create_work();
+    generate(1, "payload", "'x'");
+    Gate gate;
+    Broker silent(database().url(), options().use_control_tables(false));
+    silent.subscribe(work(), "q", [&](const std::string&) { gate.wait(); });
+    silent.start();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 1));
+    EXPECT_EQ(admin(work()).move({}, "other"), 0);
+    gate.open();
+}
+
+TEST_P(AdminJobs, drops_are_not_counted_as_successes) {
+    create_work();
+    generate(3, "payload", "'x'");
+    {
+        Broker worker = broker();
+        migrate(worker, {.table = "work"});
+        worker.subscribe(work(), "q", [](const std::string&, const Delivery& job) {
+            return job.id() == Id(1) ? ack() : drop();
+        });
+        worker.start();
+        ASSERT_TRUE(eventually_reported(Event::Kind::settled, 3));
+    }
+    Activity sum;
+    for (const auto& minute : admin(work()).activity()) {
+        sum.succeeded += minute.succeeded;
+        sum.dropped += minute.dropped;
+    }
+    EXPECT_EQ(sum.succeeded, 1);
+    EXPECT_EQ(sum.dropped, 2);
+}
+
+TEST_P(AdminJobs, retention_of_dead_jobs_includes_cancelled_ones) {
+    create_work();
+    generate(1, "failed", time_if("true", long_ago));
+    fail("true", std::string(cancelled_message));
+    Broker worker = broker();
+    worker.subscribe(work(), "q", [](const std::string&) {}).keep_dead(1h);
+    worker.start();
+    EXPECT_TRUE(eventually_reported(Event::Kind::pruned, 1));
+}
 
 TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     create_work();
@@ -411,6 +481,7 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     EXPECT_EQ(listed(jobs, {JobState::running}), "1");
     EXPECT_EQ(listed(jobs, {JobState::due}), "2");
     EXPECT_EQ(jobs.find(1).value().job.attempt, 1);
+    EXPECT_EQ(jobs.move({.queue = "q"}, "later"), 0);
     EXPECT_EQ(jobs.cancel_all({}), 1);
     EXPECT_EQ(jobs.remove_all({.ids = {1, 2}}), 1);
     EXPECT_EQ(counted(jobs), "idle 0/0/0/0/0, later 0/0/0/0/0, q 0/0/1/0/0");

@@ -371,7 +371,7 @@ TEST_P(Buckets, admin_sees_and_changes_all) {
     const Admin admin(broker, jobs());
     const auto stats = admin.stats();
     ASSERT_EQ(stats.queues.size(), 2U);
-    EXPECT_EQ(stats.queues[0].delayed.value, 5);
+    EXPECT_EQ(stats.queues[0].scheduled.value, 5);
     EXPECT_EQ(stats.queues[1].due.value, 40);
 
     const auto first = admin.list({.limit = 30, .payload_bytes = 10});
@@ -381,16 +381,16 @@ TEST_P(Buckets, admin_sees_and_changes_all) {
     EXPECT_TRUE(admin.find(id));
     EXPECT_EQ(admin.explain(id).notes.size(), 1U) << "only the data nodes' locks are unknown";
     EXPECT_EQ(admin.cancel(id), CancelResult::cancelled);
-    EXPECT_EQ(admin.dead_by_error().at(0).count.value, 1);
+    EXPECT_EQ(admin.stats().queues.at(1).cancelled.value, 1);
     EXPECT_EQ(admin.redrive({.ids = {id}}), 1);
     EXPECT_EQ(admin.remove(id), CancelResult::deleted);
-    EXPECT_EQ(admin.retry_now({.queue = "other"}), 5);
+    EXPECT_EQ(admin.retry_now({.state = JobState::scheduled, .queue = "other"}), 5);
 
     Claiming claiming(database(), jobs());
     const auto held = claiming.next();
     EXPECT_EQ(admin.cancel(held->content.id, 0ms), CancelResult::requested);
     EXPECT_EQ(admin.cancel_all({.queue = "q"}), 38);
-    EXPECT_EQ(admin.purge(0ms, {.state = JobState::dead}), 38);
+    EXPECT_EQ(admin.purge(0ms, {.state = JobState::cancelled}), 38);
     EXPECT_EQ(admin.remove_all({.queue = "other", .search = "5"}), 1);
     for (const auto& finding : admin.doctor().findings)
         EXPECT_NE(finding.severity, Severity::error) << finding.message;

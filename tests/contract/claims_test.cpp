@@ -76,7 +76,7 @@ TEST_P(Claims, treat_null_retry_after_as_due) {
         const auto groups = Admin(inspector, table).stats().queues;
         ASSERT_EQ(groups.size(), 1U);
         EXPECT_EQ(groups[0].due.value, 3);
-        EXPECT_EQ(groups[0].delayed.value, 1);
+        EXPECT_EQ(groups[0].scheduled.value, 1);
         auto ids = run_all(table, priority ? 6 : 3);
         std::sort(ids.begin(), ids.end());
         EXPECT_EQ(ids, (std::vector<std::string>{"1", "2", "4"}));

@@ -210,7 +210,7 @@ TEST_P(ExplainRows, names_the_head_of_a_fifo_group) {
     EXPECT_EQ(reason_codes(explain(3)), "behind_fifo_head jobs_ahead");
 
     update(1, "attempt = 2, retry_after = " + literal(far_future));
-    EXPECT_EQ(head_of(3), "1 delayed");
+    EXPECT_EQ(head_of(3), "1 scheduled");
     update(1, "failed_at = " + instant_from_now(database(), 0));
     EXPECT_EQ(head_of(3), "1 dead");
     table = plain.order(Ordering::queue_skip_dead);

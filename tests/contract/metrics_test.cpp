@@ -94,6 +94,24 @@ TEST_P(Scrapes, count_events_and_pass_them_on) {
     EXPECT_EQ(scraped(text, "rowq_live"), 0);
 }
 
+TEST(KindLabels, are_bounded) {
+    const auto metrics = std::make_shared<Metrics>(nullptr);
+    for (int i = 0; i < 120; ++i)
+        metrics->on(
+            {.kind = Event::Kind::started,
+             .subscription = "q",
+             .table = "jobs",
+             .job_kind = std::to_string(i % 60)});
+    const Broker broker("sqlite::memory:");
+    const auto text = MetricsExporter(metrics, broker).text();
+    const auto started = [&](const std::string& kind) {
+        return scraped(text, queue_series("rowq_jobs_started_total", "q", "kind=\"" + kind + '"'));
+    };
+    EXPECT_EQ(started("49"), 2);
+    EXPECT_EQ(started("50"), -1);
+    EXPECT_EQ(started("(other)"), 20);
+}
+
 TEST_P(Scrapes, count_unique_pushes_and_pruned_jobs) {
     migrate(*observed);
     add_unique_keys(database());
@@ -115,7 +133,7 @@ TEST_P(Scrapes, report_the_backlog_and_do_not_read_it_again_soon) {
     const auto text = exporter->text();
     EXPECT_EQ(scraped(text, jobs_series("q", "due")), 2) << text;
     EXPECT_EQ(scraped(text, jobs_series("q", "due", "_inexact")), 0);
-    EXPECT_EQ(scraped(text, jobs_series(R"(a\"b\\)", "delayed")), 1);
+    EXPECT_EQ(scraped(text, jobs_series(R"(a\"b\\)", "scheduled")), 1);
     EXPECT_GT(scraped(text, queue_series("rowq_queue_oldest_due_seconds", "q")), 1e8);
 }
 

@@ -53,7 +53,7 @@ class Clients:
         self.assertNotEqual(again.returncode, 0)
         self.assertRegex(again.stderr, "(?i)duplicate|unique")
         welcome, tips = self.rowq_json("owner", "ls")  # the second run has left no job
-        self.assertEqual([welcome["state"], tips["state"]], ["due", "delayed"])
+        self.assertEqual([welcome["state"], tips["state"]], ["due", "scheduled"])
         enqueued = datetime.fromisoformat(tips["due_at"]) - timedelta(days=1)
         self.assertTrue(start <= enqueued <= end, tips)
 

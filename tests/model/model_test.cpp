@@ -203,7 +203,8 @@ private:
             cancel(job.id, choice < 20);
         } else if (choice < 85) {
             mark(job.queue, &Job::retried);
-            note(fmt::format("retry {}: {}", job.queue, admin_.retry_now({.queue = job.queue})));
+            for (const auto state : {JobState::scheduled, JobState::retrying})
+                note(fmt::format("retry {}: {}", job.queue, admin_.retry_now({state, job.queue})));
         } else if (choice < 97) {
             redrive();
         } else if (history_.pauses.empty()) {

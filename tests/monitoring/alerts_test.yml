@@ -71,6 +71,21 @@ tests:
           - {labels: '{alertname="RowqJobsDying"}', value: 1}
           - {labels: '{alertname="RowqLeasesLost"}', value: 1}
 
+  - name: the first job of a kind dies, and only failing jobs count as retrying
+    interval: 1m
+    input_series:
+      - {series: 'rowq_live', values: 1x40}
+      - {series: 'rowq_jobs_settled_total{queue="q",kind="a",outcome="dead_letter"}', values: _x35 1x5}
+      - {series: 'rowq_jobs_settled_total{queue="old",kind="a",outcome="dead_letter"}', values: 1x40}
+      - {series: 'rowq_queue_jobs{queue="q",state="retrying"}', values: 500x40}
+      - {series: 'rowq_queue_jobs{queue="old",state="scheduled"}', values: 500x40}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="RowqJobsDying"}', value: 1}
+          - {labels: '{alertname="RowqJobsRetrying"}', value: 1}
+
   - name: two processes see a neglected queue and a paused one
     interval: 1m
     input_series:

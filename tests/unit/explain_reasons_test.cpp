@@ -87,7 +87,7 @@ TEST_F(ExplainReasons, a_fifo_head_is_decisive_only_if_it_cannot_run_either) {
     facts.ahead = {1};
     EXPECT_EQ(codes(), "no_worker behind_fifo_head");
     facts.fifo_head->job = {
-        .id = 3, .state = JobState::delayed, .attempt = 2, .due_at = facts.now + 30s};
+        .id = 3, .state = JobState::scheduled, .attempt = 2, .due_at = facts.now + 30s};
     EXPECT_EQ(codes(), "behind_fifo_head no_worker");
     EXPECT_EQ(
         first().message,
@@ -95,7 +95,7 @@ TEST_F(ExplainReasons, a_fifo_head_is_decisive_only_if_it_cannot_run_either) {
 }
 
 TEST_F(ExplainReasons, a_redriven_job_is_not_backing_off) {
-    job().state = JobState::delayed;
+    job().state = JobState::scheduled;
     job().last_error = "[json.exception.parse_error.101] unexpected end of input";
     EXPECT_EQ(codes(), "not_due");
     job().attempt = 2;

@@ -6,6 +6,8 @@ import { h } from './dom.js';
 import { plural } from './format.js';
 import { navigate, reload } from './navigation.js';
 
+export const waitingStates = ['due', 'deferred', 'scheduled', 'retrying'];
+
 const pendingButtons = new WeakSet();
 
 // Runs `action` once at a time, reports its failure and then reloads the page's data.
@@ -69,6 +71,13 @@ export function scheduleButtons(info, { name, paused }) {
 
 const operations = {
     retry: { verb: 'Retry', past: 'Retried', effect: 'They become due now.', kind: 'primary' },
+    run: {
+        path: 'retry',
+        verb: 'Run',
+        past: 'Brought forward',
+        effect: 'They have not failed. They become due now, ahead of their scheduled times.',
+        kind: 'danger',
+    },
     redrive: {
         verb: 'Redrive',
         past: 'Redrove',
@@ -83,19 +92,17 @@ const nothingChanged = 'No job was changed. Jobs that are running or locked are 
 
 /** Counts the matching jobs with a dry run, asks, and then changes at most that many. */
 export function bulkButton(info, operation, filter, label, name) {
-    const { verb, past, effect, kind } = operations[operation];
+    const { verb, past, effect, kind, path = operation } = operations[operation];
     const action = async () => {
-        const { count: limit } = await post(`jobs/${operation}`, { filter, dry_run: true });
-        const skipsCancelled = operation === 'redrive' && typeof filter.error !== 'string';
-        const exception = skipsCancelled ? ' Cancelled jobs stay dead.' : '';
-        if (limit === 0) return toast(nothingChanged + exception, 'warning');
+        const { count: limit } = await post(`jobs/${path}`, { filter, dry_run: true });
+        if (limit === 0) return toast(nothingChanged, 'warning');
         const conditions = Object.entries(filter)
             .filter(([, value]) => value !== null)
             .map(([field, value]) => [field, h('span.mono.clamp', value || '(none)')]);
         const question = `${verb} ${plural(limit, 'job')}`;
-        const content = [facts(conditions), h('p', effect, exception)];
+        const content = [facts(conditions), h('p', effect)];
         if (!(await confirm(`${question}?`, content, question, kind))) return;
-        const { count } = await post(`jobs/${operation}`, { filter, limit });
+        const { count } = await post(`jobs/${path}`, { filter, limit });
         toast(`${past} ${plural(count, 'job')}.`);
     };
     return actionButton(info, label, action, { name, kind: kind === 'danger' ? kind : undefined });
@@ -128,13 +135,15 @@ export function jobButtons(info, { id, state }) {
         if (result === 'deleted') navigate('jobs');
     };
     const cancelEffect = info.has_dead_state
-        ? 'It becomes dead, and you can redrive it later.'
+        ? 'It will not run, unless you redrive it later.'
         : 'It will not run again. This cannot be undone.';
     const primary = { kind: 'primary' };
     return [
-        state === 'delayed' && actionButton(info, 'Retry now', makeDue('retry'), primary),
-        state === 'dead' && actionButton(info, 'Redrive', makeDue('redrive'), primary),
-        ['due', 'delayed', 'running'].includes(state) &&
+        state === 'scheduled' && actionButton(info, 'Run now', makeDue('retry')),
+        state === 'retrying' && actionButton(info, 'Retry now', makeDue('retry'), primary),
+        ['dead', 'cancelled'].includes(state) &&
+            actionButton(info, 'Redrive', makeDue('redrive'), primary),
+        [...waitingStates, 'running'].includes(state) &&
             actionButton(info, 'Cancel', stop('cancel', cancelEffect)),
         actionButton(info, 'Delete', stop('delete', operations.delete.effect), { kind: 'danger' }),
     ];

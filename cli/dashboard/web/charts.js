@@ -133,15 +133,19 @@ export function activityCharts(minutes, info) {
     });
     const total = (name) => number(sum(minutes, name));
     const counts = { type: 'bar', labels, format: number, isWhole: size === 1 };
+    const finished = `${total('succeeded')} succeeded, ${total('dropped')} dropped`;
     const mean = meanWait(minutes);
     const waitHeadline = mean === null
         ? 'No job started'
         : `${duration(mean)} mean, ${duration(maxWait(minutes))} max`;
 
     return h('div.charts', { 'data-key': 'charts' },
-        chartCard('Throughput per minute', `${total('succeeded')} succeeded`, {
+        chartCard('Throughput per minute', finished, {
             ...counts,
-            series: [perMinute('Succeeded', 'good', 'succeeded')],
+            series: [
+                perMinute('Succeeded', 'good', 'succeeded'),
+                perMinute('Dropped', 'neutral', 'dropped'),
+            ],
         }),
         chartCard('Failures per minute', `${total('retried')} retried, ${total('dead')} died`, {
             ...counts,

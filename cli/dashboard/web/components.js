@@ -91,14 +91,19 @@ export function table(name, rows, keyOf, allColumns) {
             h('tbody', rows.map((row) => h('tr', { 'data-key': keyOf(row) }, cells(row))))));
 }
 
-/** Calls `onchoose` with a queue's name, or with null for all queues. */
-export function queueSelect(info, queues, selected, onchoose) {
-    if (!info.has_queues) return null;
-    const names = [...new Set([...queues.map(({ queue }) => queue), selected ?? []].flat())];
+/** Calls `onchoose` with one of the names, or with null for all. */
+export function nameSelect(label, known, selected, onchoose, textOf) {
+    const names = [...new Set([...known, selected ?? []].flat())];
     const onchange = ({ target }) => onchoose(names[target.selectedIndex - 1] ?? null);
-    return h('select', { 'aria-label': 'Queue', 'data-key': JSON.stringify(selected), onchange },
-        h('option', 'All queues'),
+    const key = JSON.stringify([label, selected]);
+    return h('select', { 'aria-label': label, 'data-key': key, onchange },
+        h('option', `All ${label.toLowerCase()}s`),
         names.map((name) =>
-            h('option', { 'data-key': `=${name}`, selected: name === selected },
-                queueName(name, info))));
+            h('option', { 'data-key': `=${name}`, selected: name === selected }, textOf(name))));
 }
+
+export const queueSelect = (info, queues, selected, onchoose) =>
+    info.has_queues && nameSelect('Queue', queues.map(({ queue }) => queue), selected, onchoose,
+        (name) => queueName(name, info));
+
+export const kindLink = (kind) => h('a.name', { href: url('jobs', { kind }) }, kind);

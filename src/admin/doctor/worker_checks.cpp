@@ -169,7 +169,7 @@ void check_workers(Examination& exam) {
     if (stats.more_queues) exam.skip("the table has more queues than can be examined quickly");
     int reported = 0;
     for (const auto& queue : stats.queues) {
-        if (queue.due.value == 0 || queue.paused || queue.workers != 0U ||
+        if (queue.due.value + queue.deferred.value == 0 || queue.paused || queue.workers != 0U ||
             is_dead_letter(live, queue.queue))
             continue;
         auto evidence = about_queue(queue.queue, {{"due jobs", rowq::to_string(queue.due)}});

@@ -70,8 +70,7 @@ export function render({ groups, queues }, { query, info }) {
                 bulkButton(info, 'redrive', { state: 'dead', queue }, 'Redrive all…')),
         groups.length > 0
             ? groupTable(groups, queue, info)
-            : emptyState('No dead jobs', 'Jobs appear here when they use up their attempts or are ',
-                'cancelled.'),
+            : emptyState('No dead jobs', 'Jobs appear here when they use up their attempts.'),
         inexactNote(groups),
     ];
 }

@@ -1,7 +1,8 @@
 // One job: why it is not running, its payload, its failures and its row.
 import { jobButtons } from '../actions.js';
 import {
-    card, emptyState, evidence, facts, jobLink, pageHeader, queueLink, stateBadge, textBlock, time,
+    card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, stateBadge,
+    textBlock, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { prettyJson } from '../json_text.js';
@@ -65,6 +66,7 @@ function errorCard(job, info) {
 const detailsCard = (job, info) =>
     card('Details', facts([
         ['Queue', info.has_queues && queueLink(job.queue, info)],
+        ['Kind', job.kind && kindLink(job.kind)],
         ['Attempt', job.attempt],
         ['Due', job.due_at && time(job.due_at)],
         ['Unique key', job.unique_key],

@@ -1,14 +1,14 @@
 // The list of jobs, with filters, paging and bulk actions.
-import { bulkButton } from '../actions.js';
+import { bulkButton, waitingStates } from '../actions.js';
 import { url } from '../api.js';
 import {
-    count, emptyState, inexactNote, jobLink, none, notice, pageHeader, queueLink, queueSelect,
-    stateBadge, table, tabs, time,
+    count, emptyState, inexactNote, jobLink, kindLink, nameSelect, none, notice, pageHeader,
+    queueLink, queueSelect, stateBadge, table, tabs, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { plural, total } from '../format.js';
 import { navigate } from '../navigation.js';
-import { statesOf } from './queues.js';
+import { kindsOf, statesOf } from './queues.js';
 
 const pageSize = 25;
 
@@ -16,6 +16,7 @@ const pageSize = 25;
 const filterOf = (query) => ({
     state: query.get('state') || null,
     queue: query.get('queue'),
+    kind: query.get('kind') || null,
     search: query.get('search') || null,
     error: query.get('error'),
 });
@@ -30,7 +31,9 @@ export async function load({ get, query }) {
 
 function filterBar(filter, stats, queues, info) {
     const withFilter = (change) => url('jobs', { ...filter, ...change });
-    const hasCounts = filter.search === null && filter.error === null;
+    const kinds = kindsOf(queues);
+    const counted = filter.kind ? kinds.filter(({ kind }) => kind === filter.kind) : queues;
+    const hasCounts = filter.search === null && filter.error === null && counted.length > 0;
     const onsubmit = (event) => {
         event.preventDefault();
         navigate(withFilter({ search: new FormData(event.target).get('search') || null }));
@@ -45,11 +48,14 @@ function filterBar(filter, stats, queues, info) {
     });
     return h('div.filters', { 'data-key': 'filters' },
         tabs('State', [[null, 'All'], ...statesOf(info)].map(([state, title]) => ({
-            label: [title, state && hasCounts && h('span.tab-count', count(total(queues, state)))],
+            label: [title, state && hasCounts && h('span.tab-count', count(total(counted, state)))],
             href: withFilter({ state }),
             current: state === filter.state,
         }))),
         queueSelect(info, stats.queues, filter.queue, (queue) => navigate(withFilter({ queue }))),
+        (kinds.length > 0 || filter.kind) &&
+            nameSelect('Kind', kinds.map(({ kind }) => kind).sort(), filter.kind,
+                (kind) => navigate(withFilter({ kind })), String),
         h('form', { role: 'search', 'aria-label': 'Jobs', onsubmit },
             search, h('button', 'Search')));
 }
@@ -57,10 +63,11 @@ function filterBar(filter, stats, queues, info) {
 function bulkButtons(filter, info) {
     const bulk = (operation, label) => bulkButton(info, operation, filter, label);
     return [
-        filter.state === 'delayed' && bulk('retry', 'Retry all now…'),
-        filter.state === 'dead' && bulk('redrive', 'Redrive all…'),
-        ['due', 'delayed'].includes(filter.state) && bulk('cancel', 'Cancel all…'),
-        ['dead', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
+        filter.state === 'scheduled' && bulk('run', 'Run all early…'),
+        filter.state === 'retrying' && bulk('retry', 'Retry all now…'),
+        ['dead', 'cancelled'].includes(filter.state) && bulk('redrive', 'Redrive all…'),
+        waitingStates.includes(filter.state) && bulk('cancel', 'Cancel all…'),
+        ['dead', 'cancelled', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
     ];
 }
 
@@ -76,6 +83,10 @@ const jobTable = (jobs, info) =>
         { title: 'Id', kind: 'lead', cell: (job) => jobLink(job.id) },
         { title: 'State', cell: (job) => stateBadge(job.state) },
         info.has_queues && { title: 'Queue', cell: (job) => queueLink(job.queue, info) },
+        jobs.some((job) => job.kind) && {
+            title: 'Kind',
+            cell: (job) => (job.kind ? kindLink(job.kind) : none()),
+        },
         { title: 'Attempt', kind: 'number', cell: (job) => job.attempt ?? none() },
         jobs.some((job) => job.due_at) && {
             title: 'Due',

@@ -30,12 +30,15 @@ export async function load({ get, query, info }) {
 export const statesOf = (info) => [
     ['due', 'Due'],
     ['running', 'Running'],
-    ['delayed', 'Delayed'],
+    info.has_unique_keys && ['deferred', 'Deferred'],
+    ['scheduled', 'Scheduled'],
+    ['retrying', 'Retrying'],
     (info.has_dead_state || info.dead_letter) && ['dead', 'Dead'],
+    info.has_dead_state && info.records_errors && ['cancelled', 'Cancelled'],
     info.keeps_done_jobs && ['done', 'Done'],
 ].filter(Boolean);
 
-const jobsUrl = (state, queue) => url('jobs', { state, queue });
+const jobsUrl = (state, queue, kind = null) => url('jobs', { state, queue, kind });
 
 function tiles(queues, queue, info) {
     const ages = queues.flatMap((one) => one.oldest_due_seconds ?? []);
@@ -55,24 +58,44 @@ function status(queue) {
     return queue.running > 0 || queue.due > 0 ? badge('active', 'good') : badge('idle', 'neutral');
 }
 
-function queueTable(stats, queues, info) {
-    const nameOf = ({ queue }) => (info.has_queues ? queue : null);
-    const countColumn = ([state, title]) => ({
+// Each row is a queue, or a kind with its queue.
+const rowUrl = (state, row, info) => jobsUrl(state, info.has_queues ? row.queue : null, row.kind);
+
+const countColumns = (info) => [
+    ...statesOf(info).map(([state, title]) => ({
         title,
         kind: 'number',
-        cell: (queue) => queue[state] > 0
-            ? h('a.plain', { href: jobsUrl(state, nameOf(queue)) }, count(total([queue], state)))
-            : h('span.muted', count(total([queue], state))),
-    });
+        cell: (row) => row[state] > 0
+            ? h('a.plain', { href: rowUrl(state, row, info) }, count(total([row], state)))
+            : h('span.muted', count(total([row], state))),
+    })),
+    info.has_due_times && {
+        title: 'Oldest due',
+        kind: 'number',
+        cell: ({ oldest_due_seconds: age }) => (age === undefined ? none() : duration(age)),
+    },
+];
+
+/** The counts of each kind in each of these queues. */
+export const kindsOf = (queues) =>
+    queues.flatMap(({ queue, kinds = [] }) => kinds.map((counts) => ({ ...counts, queue })));
+
+const kindTable = (kinds, info) =>
+    kinds.length > 0 && table('Kinds', kinds, ({ queue, kind }) => JSON.stringify([queue, kind]), [
+        {
+            title: 'Kind',
+            kind: 'lead',
+            cell: (row) => h('a.name', { href: rowUrl(null, row, info) }, row.kind),
+        },
+        info.has_queues && { title: 'Queue', cell: ({ queue }) => queueLink(queue, info) },
+        ...countColumns(info),
+    ]);
+
+function queueTable(stats, queues, info) {
     return table('Queues', queues, ({ queue }) => queue, [
         { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
         info.has_control_tables && { title: 'Status', cell: status },
-        ...statesOf(info).map(countColumn),
-        info.has_due_times && {
-            title: 'Oldest due',
-            kind: 'number',
-            cell: ({ oldest_due_seconds: age }) => (age === undefined ? none() : duration(age)),
-        },
+        ...countColumns(info),
         info.has_control_tables && {
             title: 'Workers',
             kind: 'number',
@@ -112,6 +135,7 @@ export function render({ stats, activity, limits }, { query, info }) {
             : emptyState('No jobs yet', 'Add one with ', h('code', "rowq push 'hello'"),
                 ' and run it with ', h('code', 'rowq work --exec cat'), '.'),
         stats.more_queues && h('p.note', 'The table has more queues than are listed and counted.'),
+        kindTable(kindsOf(queues), info),
         inexactNote(queues),
         limitTable(limits.filter((limit) => queue === null || limit.queue === queue), info),
     ];

@@ -2,7 +2,8 @@
 import { scheduleButtons } from '../actions.js';
 import { url } from '../api.js';
 import {
-    badge, emptyState, jobLink, needsControlTables, none, pageHeader, queueLink, table, time,
+    badge, emptyState, jobLink, kindLink, needsControlTables, none, pageHeader, queueLink, table,
+    time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { duration, secondsSince } from '../format.js';
@@ -47,6 +48,10 @@ const scheduleTable = (schedules, info) =>
         },
         { title: 'When', cell: timing },
         info.has_queues && { title: 'Queue', cell: ({ queue }) => queueLink(queue, info) },
+        schedules.some(({ kind }) => kind) && {
+            title: 'Kind',
+            cell: ({ kind }) => (kind ? kindLink(kind) : none()),
+        },
         { title: 'Status', cell: status },
         { title: 'Next run', cell: ({ next_run: next }) => (next ? time(next) : none()) },
         { title: 'Last run', cell: lastRun },

@@ -1,7 +1,7 @@
 // The live worker processes and their subscriptions.
 import {
-    badge, emptyState, jobLink, needsControlTables, none, notice, pageHeader, queueLink, table,
-    time,
+    badge, emptyState, jobLink, kindLink, needsControlTables, none, notice, pageHeader, queueLink,
+    table, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { duration, number, secondsSince } from '../format.js';
@@ -57,6 +57,12 @@ function workerTable(workers, info) {
             title: 'Queue',
             cell: ({ subscription }) =>
                 subscription.all_queues ? 'all queues' : queueLink(subscription.queue, info),
+        },
+        rows.some(({ subscription }) => subscription.kinds) && {
+            title: 'Kinds',
+            cell: ({ subscription: { kinds } }) => (kinds
+                ? h('div.links', kinds.map((kind) => (kind ? kindLink(kind) : h('span', '(none)'))))
+                : 'all'),
         },
         {
             title: 'Status',

@@ -3,7 +3,7 @@
 //   admin [--only DATABASE[/SHAPE]] [--rows N] [--rounds N]
 //   Defaults: 10,000,000 rows, 5 rounds
 //
-// The table is that of `rowq init --keep-done`. Its shape says what most of its jobs are.
+// The table is that of `rowq init --with done-jobs`. Its shape says what most of its jobs are.
 #include "admin/init.hpp"
 #include "harness/options.hpp"
 #include "harness/results.hpp"
@@ -157,7 +157,7 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
         later_pages(admin),
         {list({.search = "absent"}), list({.state = JobState::dead, .error = "absent"})},
         {[&] { static_cast<void>(admin.dead_by_error()); }},
-        {[&] { static_cast<void>(admin.find(last)); }},
+        {[&] { static_cast<void>(admin.show(last)); }},
         {[&] { static_cast<void>(admin.info()); }, [&] { static_cast<void>(admin.workers()); },
          [&] { static_cast<void>(admin.activity()); }},
         {[&] { static_cast<void>(admin.explain(last)); }},

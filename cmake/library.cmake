@@ -29,7 +29,7 @@ target_include_directories(rowq
     PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq
     PUBLIC nlohmann_json::nlohmann_json   # header only: the opt-in codec header needs it
-    PRIVATE fmt::fmt rowq::cctz Threads::Threads)
+    PRIVATE fmt::fmt rowq::cctz tomlplusplus::tomlplusplus Threads::Threads)
 if(ROWQ_POSTGRES)
     target_link_libraries(rowq PRIVATE PkgConfig::libpq)
 endif()
@@ -40,7 +40,7 @@ if(ROWQ_SQLITE)
     target_link_libraries(rowq PRIVATE PkgConfig::sqlite3)
 endif()
 
-# Gives the CLI and the tests access to the internal headers in src/.
+# Gives the tests and the benchmarks access to the internal headers in src/.
 add_library(rowq_internal INTERFACE)
 target_link_libraries(rowq_internal INTERFACE rowq fmt::fmt Threads::Threads)
 target_include_directories(rowq_internal INTERFACE ${PROJECT_SOURCE_DIR}/src)

@@ -173,10 +173,10 @@ void key_limits(const WorkloadCase& run) {
     compare_features(
         run,
         {{.name = "concurrency",
-          .limit = Limit{.queue = "default", .per_key = true, .concurrency = 5},
+          .limit = Limit{.queue = "default", .per_partition_key = true, .concurrency = 5},
           .has_peer = true},
          {.name = "rate",
-          .limit = Limit{.queue = "default", .per_key = true, .rate = Rate{100, 1s}}}},
+          .limit = Limit{.queue = "default", .per_partition_key = true, .rate = Rate{100, 1s}}}},
         0.75);
 }
 

@@ -24,7 +24,7 @@ struct CancelCommand {
 };
 
 CancelResult predict_cancel(const CancelCommand& command, const Admin& admin, const Id& id) {
-    const auto found = admin.find(id);
+    const auto found = admin.show(id);
     if (!found) return CancelResult::not_found;
     if (command.deletes) return CancelResult::deleted;
     if (is_finished(found->job.state)) return CancelResult::finished;
@@ -57,7 +57,7 @@ void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, co
     std::vector<std::string> failures;
     for (const auto& id : ids) {
         const auto result = command.bulk.dry_run ? predict_cancel(command, admin, id)
-                            : command.deletes    ? admin.remove(id, wait)
+                            : command.deletes    ? admin.delete_job(id, wait)
                                                  : admin.cancel(id, wait);
         const auto sentence = cancel_sentence(command, id, result);
         const bool failed = result == CancelResult::finished || result == CancelResult::not_found;
@@ -82,7 +82,7 @@ void run(const GlobalOptions& globals, const CancelCommand& command) {
     const auto filter = command.jobs.filter();
     command.bulk.run(
         globals, command.deletes ? "deleted" : "cancelled", [&](const BulkOptions& options) {
-            return command.deletes ? session.admin.remove_all(filter, options)
+            return command.deletes ? session.admin.delete_all(filter, options)
                                    : session.admin.cancel_all(filter, options);
         });
 }

@@ -1,9 +1,6 @@
 // rowq limit: sets, lists and removes the concurrency and rate limits that all processes share.
-#include "commands/limit.hpp"
-
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
-#include "config.hpp"
 #include "limit_text.hpp"
 #include "parsing.hpp"
 
@@ -24,7 +21,7 @@ namespace {
 
 struct LimitCommand {
     std::optional<std::string> queue;
-    bool per_key = false;
+    bool per_partition_key = false;
     std::optional<std::string> concurrency; // a number or "off"
     std::optional<std::string> rate;        // a rate or "off"
     std::optional<std::int64_t> burst;
@@ -35,7 +32,7 @@ std::string safe_queue_name(const std::string& queue) { return printable(on_one_
 
 std::string limit_subject(const GlobalOptions& globals, const Limit& limit) {
     const auto whole = limit.queue.empty() ? "table " + globals.table : "queue " + limit.queue;
-    return safe_queue_name(limit.per_key ? "each key of " + whole : whole);
+    return safe_queue_name(limit.per_partition_key ? "each key of " + whole : whole);
 }
 
 std::string limit_values(const Limit& limit) {
@@ -50,12 +47,12 @@ std::string limit_values(const Limit& limit) {
 
 std::vector<std::string> limit_cells(const LimitStatus& status) {
     const Limit& limit = status.limit;
-    const auto reached = limit.per_key        ? fmt::format("{} keys", status.reached)
-                         : status.reached > 0 ? "yes"
-                                              : "no";
+    const auto reached = limit.per_partition_key ? fmt::format("{} keys", status.reached)
+                         : status.reached > 0    ? "yes"
+                                                 : "no";
     return {
         limit.queue.empty() ? "-" : safe_queue_name(limit.queue),
-        limit.per_key ? "key" : "queue",
+        limit.per_partition_key ? "key" : "queue",
         limit.concurrency ? std::to_string(*limit.concurrency) : "-",
         limit.concurrency ? std::to_string(status.slots_in_use) : "-",
         limit.rate ? to_string(*limit.rate) : "-",
@@ -67,7 +64,7 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
     std::vector<std::vector<std::string>> rows;
     for (const auto& status : admin.limits()) {
         if (command.queue && status.limit.queue != *command.queue) continue;
-        if (command.per_key && !status.limit.per_key) continue;
+        if (command.per_partition_key && !status.limit.per_partition_key) continue;
         if (globals.json) print_json(limit_json(status));
         rows.push_back(limit_cells(status));
     }
@@ -91,7 +88,8 @@ std::optional<std::int64_t> parse_concurrency(const std::string& text) {
 // Keeps the values that the command does not mention. A new rate resets the burst.
 Limit changed_limit(const LimitCommand& command, const Admin& admin, Limit limit) {
     for (const auto& status : admin.limits()) {
-        if (status.limit.queue == limit.queue && status.limit.per_key == limit.per_key)
+        if (status.limit.queue == limit.queue &&
+            status.limit.per_partition_key == limit.per_partition_key)
             limit = status.limit;
     }
     if (command.concurrency) limit.concurrency = parse_concurrency(*command.concurrency);
@@ -104,7 +102,7 @@ Limit changed_limit(const LimitCommand& command, const Admin& admin, Limit limit
 }
 
 void change_limit(const GlobalOptions& globals, const LimitCommand& command, const Admin& admin) {
-    Limit limit{resolve_queue(describe(globals), command.queue), command.per_key};
+    Limit limit{resolve_queue(describe(globals), command.queue), command.per_partition_key};
     if (!command.remove) limit = changed_limit(command, admin, limit);
     const auto subject = limit_subject(globals, limit);
     auto object = limit_json(limit);
@@ -113,7 +111,7 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
         admin.set_limit(limit);
         text = fmt::format("limited {} to {}", subject, limit_values(limit));
     } else {
-        const bool deleted = admin.remove_limit(limit.queue, limit.per_key);
+        const bool deleted = admin.delete_limit(limit.queue, limit.per_partition_key);
         object["deleted"] = deleted;
         text = (deleted ? "deleted the limit of " : "there is no limit for ") + subject;
     }
@@ -134,29 +132,18 @@ void run_limit(const GlobalOptions& globals, const LimitCommand& command) {
 
 } // namespace
 
-void declare_configured_limits(const GlobalOptions& globals, Broker& broker) {
-    if (globals.config.empty()) return;
-    for (const auto& entry : load_config(globals).limits) {
-        auto of_table = globals;
-        of_table.table = entry.table;
-        const auto description = describe(of_table);
-        Limit limit = entry.limit;
-        limit.queue = resolve_queue(description, entry.queue);
-        Admin(broker, description).declare_limit(limit);
-    }
-}
-
 void add_limit(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<LimitCommand>();
     auto* limit = app.add_subcommand(
         "limit", "Set or list the concurrency and rate limits that all workers share");
     limit->footer(
-        "Without a value or --remove, lists the limits. Values that are not given stay as they are.\n"
+        "Without a value or --delete, lists the limits. Values that are not given stay as they are.\n"
         "Examples:\n"
         "  rowq limit --queue emails --concurrency 10 --rate 600/m\n"
-        "  rowq limit --queue emails --per-key --concurrency 2");
+        "  rowq limit --queue emails --per-partition-key --concurrency 2");
     limit->add_option("--queue", command->queue, "The queue. Default: default, or all in a list");
-    limit->add_flag("--per-key", command->per_key, "Limit each partition key separately");
+    limit->add_flag(
+        "--per-partition-key", command->per_partition_key, "Limit each partition key separately");
     limit->add_option(
         "--concurrency", command->concurrency, "How many jobs may run at once, or off");
     limit->add_option(
@@ -166,7 +153,7 @@ void add_limit(CLI::App& app, const GlobalOptions& globals) {
             "--burst", command->burst,
             "How many jobs may start at once after a quiet time. Default: 0.1 s of the rate")
         ->check(CLI::Range(1, static_cast<int>(max_limit)));
-    limit->add_flag("--remove", command->remove, "Delete the limit")
+    limit->add_flag("--delete", command->remove, "Delete the limit")
         ->excludes("--concurrency", "--rate", "--burst");
     limit->callback([&globals, command] { run_limit(globals, *command); });
 }

@@ -51,7 +51,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     // Looks first, because a worker may take a job as soon as it is due.
     std::int64_t due = 0;
     for (const auto& id : filter.ids) {
-        const auto found = session.admin.find(id);
+        const auto found = session.admin.show(id);
         if (found &&
             (found->job.state == JobState::retrying || found->job.state == JobState::scheduled))
             continue;

@@ -61,7 +61,7 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
 void run(const GlobalOptions& globals, const ShowCommand& command) {
     const AnyTable table(describe(globals));
     const AdminSession session(globals, {command.jobs.dead_letter});
-    const auto job = session.admin.find(command.id);
+    const auto job = session.admin.show(command.id);
     if (!job)
         throw std::runtime_error(fmt::format(
             "there is no job with this id in {}{}{}", table.name(),

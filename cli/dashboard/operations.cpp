@@ -98,7 +98,7 @@ json list_jobs(const Admin& admin, const json& arguments) {
 }
 
 json get_job(const Admin& admin, const json& arguments) {
-    auto details = admin.find(id_of(arguments));
+    auto details = admin.show(id_of(arguments));
     if (!details) throw ApiError(404, "not_found", "there is no job with this id");
     auto& job = details->job;
     if (job.payload) {
@@ -170,7 +170,8 @@ json list_limits(const Admin& admin, const json&) {
 }
 
 json set_limit(const Admin& admin, const json& arguments) try {
-    Limit limit{text_of(arguments, "queue").value_or(""), arguments.value("per_key", false)};
+    Limit limit{
+        text_of(arguments, "queue").value_or(""), arguments.value("per_partition_key", false)};
     if (arguments.contains("concurrency"))
         limit.concurrency = arguments.at("concurrency").get<std::int64_t>();
     if (const auto rate = text_of(arguments, "rate")) limit.rate = parse_rate("rate", *rate);
@@ -184,9 +185,9 @@ json set_limit(const Admin& admin, const json& arguments) try {
     throw invalid_request(error.what());
 }
 
-json remove_limit(const Admin& admin, const json& arguments) {
+json delete_limit(const Admin& admin, const json& arguments) {
     const auto queue = text_of(arguments, "queue").value_or("");
-    return {{"changed", admin.remove_limit(queue, arguments.value("per_key", false))}};
+    return {{"changed", admin.delete_limit(queue, arguments.value("per_partition_key", false))}};
 }
 
 json cancel_job(const Admin& admin, const json& arguments) {
@@ -194,7 +195,7 @@ json cancel_job(const Admin& admin, const json& arguments) {
 }
 
 json delete_job(const Admin& admin, const json& arguments) {
-    return {{"result", to_string(admin.remove(id_of(arguments)))}};
+    return {{"result", to_string(admin.delete_job(id_of(arguments)))}};
 }
 
 json retry_jobs(const Admin& admin, const json& arguments) {
@@ -214,7 +215,7 @@ json cancel_jobs(const Admin& admin, const json& arguments) {
 
 json delete_jobs(const Admin& admin, const json& arguments) {
     const auto filter = filter_of(arguments.at("filter"));
-    return {{"count", admin.remove_all(filter, bulk_options_of(arguments))}};
+    return {{"count", admin.delete_all(filter, bulk_options_of(arguments))}};
 }
 
 } // namespace
@@ -238,7 +239,7 @@ Operation find_operation(std::string_view id) {
         {"redriveJobs", redrive_jobs},
         {"listLimits", list_limits},
         {"setLimit", set_limit},
-        {"removeLimit", remove_limit},
+        {"deleteLimit", delete_limit},
         {"cancelJobs", cancel_jobs},
         {"deleteJobs", delete_jobs},
         {"listSchedules", list_schedules},

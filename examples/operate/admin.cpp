@@ -42,7 +42,7 @@ int main() {
 
     const auto most_common = admin.dead_by_error().front();
     support::expect(admin.redrive({.error = most_common.error}) == 2, "two jobs are due again");
-    support::expect(admin.remove_all({.search = "nobody"}) == 1, "the third is deleted");
+    support::expect(admin.delete_all({.search = "nobody"}) == 1, "the third is deleted");
 
     const auto mail = admin.stats().queues.front();
     support::expect(mail.due.value == 2 && mail.dead.value == 0, "no job is dead");

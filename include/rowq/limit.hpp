@@ -34,11 +34,11 @@ struct ROWQ_API Rate {
 /// Returns the rate without its burst, such as "100/s" or "5/10m".
 [[nodiscard]] ROWQ_API std::string to_string(const Rate& rate);
 
-/// A limit on the jobs of one queue. A queue can have one Limit as a whole, and one `per_key`.
+/// A limit on the jobs of one queue. A queue can have one Limit as a whole, and one `per_partition_key`.
 struct Limit {
     std::string queue = {}; ///< empty if, and only if, the table has no queue column
     /// Applies the limit to each partition key separately. Jobs without a key are exempt.
-    bool per_key = false;
+    bool per_partition_key = false;
     std::optional<std::int64_t> concurrency = {}; ///< jobs in flight at once: 1 to max_limit
     std::optional<Rate> rate = {};                ///< how fast jobs may start
 
@@ -46,13 +46,13 @@ struct Limit {
     bool operator==(const Limit&) const = default;
 };
 
-/// A limit and its current use. With `per_key`, covers at most 10,000 keys.
+/// A limit and its current use. With `per_partition_key`, covers at most 10,000 keys.
 struct LimitStatus {
     Limit limit = {}; ///< as it was set
     /// The concurrency slots that workers hold, summed over all keys. A worker keeps a free slot
     /// for up to 0.1 s. Zero without a concurrency limit.
     std::int64_t slots_in_use = 0;
-    /// How many keys cannot start a job now. Without `per_key`: 1 if the queue cannot, or else 0.
+    /// How many keys cannot start a job now. Without `per_partition_key`: 1 if the queue cannot, or else 0.
     std::int64_t reached = 0;
 };
 

@@ -376,7 +376,7 @@ public:
         return with(detail::Role::created_at, column, true);
     }
 
-    /// Sets the column by which Citus distributes a table from `rowq init --distributed`.
+    /// Sets the column by which Citus distributes a table from `rowq init --with distributed`.
     ///
     /// Workers visit the buckets in turn, so the claim order applies only within a bucket.
     /// Publishers put all jobs of a partition key into one bucket. Needs PostgreSQL and the lease

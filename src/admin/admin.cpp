@@ -84,7 +84,7 @@ bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& 
     return job.last_error == cancelled_message;
 }
 
-// Implements Admin::cancel() and Admin::remove().
+// Implements Admin::cancel() and Admin::delete_job().
 // Changes the job's row at once if no worker holds it. Otherwise stores a request, which makes the
 // workers interrupt and release the job and never start it again. Whoever then finds the row free,
 // this call or a worker, changes it and deletes the request.
@@ -337,7 +337,7 @@ JobPage Admin::list(const JobQuery& query) const {
     return admin::list_jobs(admin::JobTables(source_->open()), query);
 }
 
-std::optional<JobDetails> Admin::find(const Id& id) const {
+std::optional<JobDetails> Admin::show(const Id& id) const {
     return admin::find_job(admin::JobTables(source_->open()), id);
 }
 
@@ -360,7 +360,7 @@ std::int64_t Admin::move(
     return admin::BulkActions(*source_, filter, options).move(to);
 }
 
-std::int64_t Admin::remove_all(const JobFilter& filter, const BulkOptions& options) const {
+std::int64_t Admin::delete_all(const JobFilter& filter, const BulkOptions& options) const {
     return admin::BulkActions(*source_, filter, options).remove();
 }
 
@@ -425,8 +425,9 @@ bool Admin::declare_limit(const Limit& limit) const {
     return admin::declare_limit(*source_->database(), source_->described(), limit);
 }
 
-bool Admin::remove_limit(const std::string& queue, bool per_key) const {
-    return admin::remove_limit(*source_->database(), source_->described(), queue, per_key);
+bool Admin::delete_limit(const std::string& queue, bool per_partition_key) const {
+    return admin::delete_limit(
+        *source_->database(), source_->described(), queue, per_partition_key);
 }
 
 std::vector<LimitStatus> Admin::limits() const {
@@ -437,7 +438,7 @@ CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
     return admin::cancel_job(admin::JobTables(source_->open()), id, false, wait);
 }
 
-CancelResult Admin::remove(const Id& id, std::chrono::milliseconds wait) const {
+CancelResult Admin::delete_job(const Id& id, std::chrono::milliseconds wait) const {
     return admin::cancel_job(admin::JobTables(source_->open()), id, true, wait);
 }
 

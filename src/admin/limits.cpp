@@ -37,7 +37,7 @@ std::string limit_problem(const TableSpec& table, const Limit& limit) {
             max_limit);
     if (rate.period.count() < 1 || rate.period > max_rate_period)
         return "the period of a rate must be between 1 ms and 31 days";
-    if (limit.per_key && !table.has(Role::partition_key))
+    if (limit.per_partition_key && !table.has(Role::partition_key))
         return "a limit per key needs a partition key: add one to the table's description";
     return limit_queue_problem(table, limit.queue);
 }
@@ -100,21 +100,22 @@ bool declare_limit(db::Database& database, const TableSpec& table, const Limit& 
     return require_limit_store(database, table, limit_problem(table, limit)).declare(limit);
 }
 
-bool remove_limit(
-    db::Database& database, const TableSpec& table, const std::string& queue, bool per_key) {
+bool delete_limit(
+    db::Database& database, const TableSpec& table, const std::string& queue,
+    bool per_partition_key) {
     auto store = require_limit_store(database, table, limit_queue_problem(table, queue));
     const bool was_set =
         std::ranges::any_of(limits_in_effect(database, table, store), [&](const Limit& limit) {
-            return limit.queue == queue && limit.per_key == per_key;
+            return limit.queue == queue && limit.per_partition_key == per_partition_key;
         });
-    return store.remove(queue, per_key) || was_set;
+    return store.remove(queue, per_partition_key) || was_set;
 }
 
 std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table) {
     std::vector<LimitStatus> all;
     for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
         LimitStatus status{limit};
-        const auto rows = limit.per_key
+        const auto rows = limit.per_partition_key
                               ? ledger.read_keys(limit.queue)
                               : std::vector{ledger.read(admission::AccountId{limit.queue})};
         for (const auto& row : rows) {
@@ -131,8 +132,8 @@ std::vector<ReachedLimit> reached_limits(
     const std::optional<std::string>& partition_key) {
     std::vector<ReachedLimit> all;
     for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
-        if (limit.queue != queue || (limit.per_key && !partition_key)) return;
-        const auto bucket = limit.per_key
+        if (limit.queue != queue || (limit.per_partition_key && !partition_key)) return;
+        const auto bucket = limit.per_partition_key
                                 ? admission::key_bucket(database.kind(), partition_key.value())
                                 : admission::queue_bucket;
         if (auto reached = if_reached(limit, ledger.read(admission::AccountId{queue, bucket})))

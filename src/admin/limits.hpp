@@ -14,8 +14,9 @@ namespace rowq::detail::admin {
 // These implement the methods of rowq::Admin with the same names.
 void set_limit(db::Database& database, const TableSpec& table, const Limit& limit);
 bool declare_limit(db::Database& database, const TableSpec& table, const Limit& limit);
-bool remove_limit(
-    db::Database& database, const TableSpec& table, const std::string& queue, bool per_key);
+bool delete_limit(
+    db::Database& database, const TableSpec& table, const std::string& queue,
+    bool per_partition_key);
 [[nodiscard]] std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table);
 
 // A limit that allows no further job to start now.

@@ -46,8 +46,8 @@ bool reads_every_queue(const TableSpec& table) {
 // Whether the subscription can name the keys of a claim. Otherwise the order or a custom query does.
 bool chooses_keys(const claim::Queue& queue) { return queue.key_plans.has_value(); }
 
-const Limit* find_limit(const Limits& limits, bool per_key) {
-    const auto found = std::ranges::find(limits.all, per_key, &Limit::per_key);
+const Limit* find_limit(const Limits& limits, bool per_partition_key) {
+    const auto found = std::ranges::find(limits.all, per_partition_key, &Limit::per_partition_key);
     return found == limits.all.end() ? nullptr : &*found;
 }
 
@@ -143,17 +143,18 @@ Limits select_limits(
                                      : !is_own_queue(limit.queue))
             continue;
         // Without batches, a FIFO group runs one job at a time anyway.
-        if (table.fifo() && queue.batch == 1 && (limit.per_key || !table.ordered_by_key()))
+        if (table.fifo() && queue.batch == 1 &&
+            (limit.per_partition_key || !table.ordered_by_key()))
             limit.concurrency.reset();
         if (!limit.concurrency && !limit.rate) continue;
-        if (!limit.per_key || table.keyed() || table.ordered_by_key()) {
+        if (!limit.per_partition_key || table.keyed() || table.ordered_by_key()) {
             selected.all.push_back(std::move(limit));
             continue;
         }
         if (reads_every_queue(table)) selected.closed_queues.insert(limit.queue);
         selected.problem = fmt::format(
             "cannot enforce the per-key limit of {}, because the table's description has no "
-            "partition key: add one, or remove the limit with \"rowq limit --remove\" and that "
+            "partition key: add one, or remove the limit with \"rowq limit --delete\" and that "
             "limit's --queue",
             limit.queue.empty() ? "the table" : "queue " + printable(limit.queue));
     }
@@ -375,11 +376,12 @@ Terms Admission::terms(Time now) const {
     terms.settles_at_once = now < scarce_until_;
     if (now < scarce_until_ || wait == 0us) terms.prefetch = Prefetch::none;
     // If screen() may reject jobs of the same key, claims grow only while it rejects none.
-    const bool per_key = find_limit(*limits_, true) != nullptr;
+    const bool per_partition_key = find_limit(*limits_, true) != nullptr;
     if (!queue_.table.fifo() && queue_.batch == 1 &&
-        (per_key ? !chooses_keys(queue_) : queue_.table.serializes_keys()))
+        (per_partition_key ? !chooses_keys(queue_) : queue_.table.serializes_keys()))
         terms.max_claim = 1 + kept_in_a_row_ / 4;
-    if (queue_.table.has_ordered_batches() && (per_key || reads_every_queue(queue_.table)))
+    if (queue_.table.has_ordered_batches() &&
+        (per_partition_key || reads_every_queue(queue_.table)))
         terms.max_claim = 2 + kept_in_a_row_;
     return terms;
 }
@@ -675,7 +677,7 @@ std::vector<AccountId> Admission::accounts_of(const Limits& limits, const Conten
         if (reads_every_queue(queue_.table) &&
             key_bucket(kind, limit.queue) != key_bucket(kind, job.queue))
             continue;
-        if (!limit.per_key)
+        if (!limit.per_partition_key)
             accounts.push_back({limit.queue, queue_bucket});
         else if (job.partition_key)
             accounts.push_back({limit.queue, key_bucket(kind, *job.partition_key)});

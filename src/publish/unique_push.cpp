@@ -418,7 +418,7 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
             ErrorCode::schema,
             fmt::format(
                 "unique jobs need two columns and a unique index: repeat \"rowq init\" with "
-                "--unique-keys, or for a table of your own (partitioned by queue, if at all): {}",
+                "--with unique-keys, or for a table of your own (partitioned by queue, if at all): {}",
                 fmt::join(steps, "; ")));
     }
     const auto found = read(control.locate(sql::requests_table));

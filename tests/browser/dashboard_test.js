@@ -66,7 +66,7 @@ const scenarios = {
         await check('dialog', 'Delete 1 job?');
         await page.keyboard.press('Escape');
         rowq(['schedule', 'add', markup, '--kind', 'report',
-            '--cron', '@yearly', '--tz', 'Europe/Berlin', 'x']);
+            '--cron', '@yearly', '--time-zone', 'Europe/Berlin', 'x']);
         await openSection('Schedules');
         await page.getByRole('button', { name: /^Pause schedule/ }).click();
         await page.getByRole('button', { name: /^Resume schedule/ }).waitFor();

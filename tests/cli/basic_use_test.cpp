@@ -287,7 +287,7 @@ TEST_P(CliTest, control_characters_in_names_are_not_printed) {
 }
 
 TEST_P(CliTest, init_trigger_wakes_workers_on_plain_inserts) {
-    const std::string init = "exec rowq init --trigger --claim " + strategy_option();
+    const std::string init = "exec rowq init --with trigger --claim " + strategy_option();
     if (GetParam().server != Server::postgres) {
         const auto refused = run(init);
         EXPECT_EQ(refused.status, 2);

@@ -39,7 +39,7 @@ protected:
 ROWQ_CASES(ControlTables, cases_of(ClaimStrategy::row_lock));
 
 TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed) {
-    const std::string keyed = drain + R"(--key "it's ?1 \\ é-{id}")";
+    const std::string keyed = drain + R"(--lock-key "it's ?1 \\ é-{id}")";
     const auto error = check(keyed, 1, "registered with the row-lock strategy");
     check("rowq init --claim advisory", 1, "--replace");
     check("rowq register --claim advisory", 1, "--replace");
@@ -49,12 +49,12 @@ TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed
     check("rowq register --show --json", 0, R"("lock_key":"it's ?1 \\ é-{id}")");
     check(keyed);
     check("rowq push x && " + drain, 0, "1 done");
-    check(drain + "--key '{id}'", 1, "--replace");
+    check(drain + "--lock-key '{id}'", 1, "--replace");
 
     folder.write("t.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
     check(drain + "--config t.toml", 1, "--claim row-lock --replace");
     check("rowq register --config t.toml --replace && " + drain + "--config t.toml");
-    check("rowq register --remove && " + keyed, 0, "is not registered");
+    check("rowq register --delete && " + keyed, 0, "is not registered");
 }
 
 TEST_P(ControlTables, a_broker_checks_every_spelling_of_the_table) {
@@ -78,7 +78,7 @@ TEST_P(ControlTables, a_broker_checks_every_spelling_of_the_table) {
 
 TEST_P(ControlTables, one_of_several_conflicting_inits_replaces_a_dropped_table) {
     session().run("DROP TABLE rowq_jobs");
-    const std::string init = "rowq init --claim advisory --key ";
+    const std::string init = "rowq init --claim advisory --lock-key ";
     EXPECT_EQ(successes_of_concurrent({init + "a", init + "b", init + "c", init + "d"}), 1);
     check("rowq register --show", 0, "advisory");
 }
@@ -133,7 +133,7 @@ TEST_P(ControlTables, of_a_newer_version_work_unless_a_setting_is_unknown) {
     check("rowq migrate && " + drain, 0, "999, which is newer");
     session().run("UPDATE rowq_tables SET fifo_order = 'future'");
     check(drain, 1, "upgrade rowq");
-    check("rowq register --remove && " + drain);
+    check("rowq register --delete && " + drain);
 }
 
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {

@@ -52,8 +52,9 @@ TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
 }
 
 TEST_P(DeadJobs, init_keeps_done_jobs_if_asked) {
-    EXPECT_EQ(run("rowq init --keep-done").status, 1) << "the table exists without processed_at";
-    output("rowq init --table kept --keep-done; rowq push --table kept x");
+    EXPECT_EQ(run("rowq init --with done-jobs").status, 1)
+        << "the table exists without processed_at";
+    output("rowq init --table kept --with done-jobs; rowq push --table kept x");
     const auto ended = run(work("--table kept --drain --exec true"));
     EXPECT_EQ(ended.err.find("INDEX"), std::string::npos) << ended.err;
     EXPECT_EQ(listed("rowq ls --table kept"), "1:done:1 ");

@@ -1,4 +1,4 @@
-// rowq init --partition-key, and rowq work --fair.
+// rowq init --with partition-key, and rowq work --fair.
 #include "cli/program_fixture.hpp"
 
 namespace rowq::test { namespace {
@@ -7,7 +7,7 @@ class FairWork : public CliTest {
 protected:
     void push_two_tenants() {
         const auto pushed =
-            run("rowq init --table t --partition-key && for key in a a a b b b=c; do "
+            run("rowq init --table t --with partition-key && for key in a a a b b b=c; do "
                 "rowq push --table t --partition-key $key $key || exit; done");
         ASSERT_EQ(pushed.status, 0) << pushed.err;
     }
@@ -61,7 +61,7 @@ TEST_P(FairWorkOptions, are_checked) {
     fails("work --exec true --fair --key-weight a=0", "KEY=N");
     fails("work --exec true --fair --key-weight a=1 --key-weight a=2", "already has a weight");
     fails("work --exec true --timeout 0s --drain", "would fail every job");
-    fails("init --partition-key", "no column partition_key");
+    fails("init --with partition-key", "no column partition_key");
 }
 
 }} // namespace rowq::test

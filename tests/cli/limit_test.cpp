@@ -23,14 +23,14 @@ TEST_P(LimitCommand, changes_only_the_values_that_are_given) {
         "QUEUE PER CONCURRENCY IN USE RATE BURST REACHED\nmail queue 3 0 600/m 20 no\n");
     EXPECT_EQ(
         run("rowq limit --queue mail --concurrency off --json").out,
-        R"({"burst":20,"effective_burst":20,"per_key":false,"queue":"mail","rate":"600/m"})"
+        R"({"burst":20,"effective_burst":20,"per_partition_key":false,"queue":"mail","rate":"600/m"})"
         "\n");
-    EXPECT_EQ(run("rowq limit --queue mail --remove").out, "deleted the limit of queue mail\n");
+    EXPECT_EQ(run("rowq limit --queue mail --delete").out, "deleted the limit of queue mail\n");
     for (const std::string options :
          {"--concurrency 0", "--rate 5", "--rate 0/s", "--rate 5/x", "--burst 2"})
         EXPECT_EQ(run("rowq limit " + options).status, 2) << options;
     EXPECT_NE(
-        run("rowq limit --per-key --concurrency 1").err.find("needs a partition key"),
+        run("rowq limit --per-partition-key --concurrency 1").err.find("needs a partition key"),
         std::string::npos);
 }
 

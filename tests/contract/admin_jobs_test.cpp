@@ -149,14 +149,14 @@ TEST_P(AdminJobs, each_job_has_one_state) {
         long_ago, far_ahead));
     const Admin jobs = admin(work());
     EXPECT_EQ(counted(jobs), "q 2/2/1/1/1, r 0/1/0/0/0");
-    EXPECT_EQ(jobs.stats().queues.at(0).oldest_due, jobs.find(2).value().job.due_at);
+    EXPECT_EQ(jobs.stats().queues.at(0).oldest_due, jobs.show(2).value().job.due_at);
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 2");
     EXPECT_EQ(listed(jobs, {JobState::scheduled}), "3 5 7");
     EXPECT_EQ(listed(jobs, {JobState::running}), "4");
     EXPECT_EQ(listed(jobs, {JobState::done}), "6");
     EXPECT_EQ(listed(jobs, {JobState::dead}), "8");
     EXPECT_EQ(listed(jobs, {.ids = {"7", 7, "7b", 99'999'999'999}}), "7");
-    EXPECT_FALSE(jobs.find("7b"));
+    EXPECT_FALSE(jobs.show("7b"));
     EXPECT_EQ(counted(admin(work(), "r")), "q 2/2/1/1/1, r 0/0/0/0/1");
     EXPECT_EQ(listed(admin(work(), "r"), {JobState::dead}), "7 8");
 
@@ -250,8 +250,8 @@ TEST_P(AdminJobs, are_found_by_error_and_text) {
     EXPECT_EQ(cut.payload, "é");
     EXPECT_TRUE(cut.payload_truncated);
     EXPECT_FALSE(jobs.list().jobs.at(0).payload);
-    EXPECT_EQ(jobs.find("5").value().job.payload, "éé 100%");
-    EXPECT_EQ(jobs.find(1).value().job.errors.size(), 2U);
+    EXPECT_EQ(jobs.show("5").value().job.payload, "éé 100%");
+    EXPECT_EQ(jobs.show(1).value().job.errors.size(), 2U);
 }
 
 TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
@@ -283,9 +283,9 @@ TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
     EXPECT_EQ(counted(jobs), "q 2/0/1/0/0, r 1/1/0/0/0");
 
     EXPECT_TRUE(is_rejected([&] { jobs.retry_now({JobState::dead}); }));
-    EXPECT_TRUE(is_rejected([&] { jobs.remove_all({JobState::running}); }));
-    EXPECT_EQ(jobs.remove_all({JobState::cancelled}), 2);
-    EXPECT_EQ(jobs.remove_all({}), 4);
+    EXPECT_TRUE(is_rejected([&] { jobs.delete_all({JobState::running}); }));
+    EXPECT_EQ(jobs.delete_all({JobState::cancelled}), 2);
+    EXPECT_EQ(jobs.delete_all({}), 4);
     EXPECT_EQ(listed(jobs, {}), "6");
 }
 
@@ -296,7 +296,7 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     fail("id IN (2, 4)", "boom", R"(,"queue":"b")");
     const Admin jobs = admin(work(), "failed");
     EXPECT_EQ(grouped(jobs), "boom=3 in failed, =1 in failed");
-    EXPECT_EQ(jobs.find(1).value().job.attempt, 3);
+    EXPECT_EQ(jobs.show(1).value().job.attempt, 3);
     EXPECT_EQ(jobs.cancel_all({}, {.dry_run = true}), 1);
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {3, 4}}), 1);
     EXPECT_EQ(jobs.redrive(), 2);
@@ -317,9 +317,9 @@ TEST_P(AdminJobs, a_dead_letter_table_counts_as_part_of_the_table) {
     EXPECT_EQ(counted(jobs), " 1/0/0/0/4");
     EXPECT_EQ(grouped(jobs), "boom=3 in , =1 in ");
     EXPECT_EQ(listed(jobs, {}, 2), "1 2 3 4 5");
-    EXPECT_EQ(jobs.find(2).value().job.state, JobState::dead);
+    EXPECT_EQ(jobs.show(2).value().job.state, JobState::dead);
     EXPECT_EQ(jobs.redrive({.ids = {1, 3}}), 1);
-    EXPECT_EQ(jobs.remove_all({.ids = {4}}), 1);
+    EXPECT_EQ(jobs.delete_all({.ids = {4}}), 1);
     EXPECT_EQ(jobs.purge(1h, {JobState::dead}), 1);
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 3");
     EXPECT_EQ(listed(jobs, {JobState::dead}), "2");
@@ -342,7 +342,7 @@ TEST_P(AdminJobs, text_ids_and_a_last_error_column_work) {
     EXPECT_EQ(all_pages(jobs, {.search = "bc"}, 1).size(), 2U);
     const auto group = jobs.dead_by_error().at(0);
     EXPECT_EQ(group.example, Id(id + "b"));
-    EXPECT_EQ(jobs.find(id + "c").value().job.last_error.value_or("").size(), 3'001U);
+    EXPECT_EQ(jobs.show(id + "c").value().job.last_error.value_or("").size(), 3'001U);
     EXPECT_EQ(jobs.cancel_all({.ids = {id + "a", "nonsense"}}), 1);
     EXPECT_EQ(jobs.redrive({.error = group.error}), 2);
     EXPECT_EQ(counted(jobs), " 2/0/-/0/0");
@@ -470,7 +470,7 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     worker.subscribe(work(), "idle", [](const std::string&) {}).workers(3);
     worker.start();
     const Admin jobs = admin(work());
-    EXPECT_TRUE(eventually([&] { return jobs.find(1).value().job.worker.has_value(); }));
+    EXPECT_TRUE(eventually([&] { return jobs.show(1).value().job.worker.has_value(); }));
     jobs.pause("later");
     session().run("INSERT INTO work (id, queue, payload) VALUES (2, 'later', 'x')");
 
@@ -480,10 +480,10 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     EXPECT_TRUE(queues.at(1).paused && !queues.at(2).paused && !queues.at(2).oldest_due);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1");
     EXPECT_EQ(listed(jobs, {JobState::due}), "2");
-    EXPECT_EQ(jobs.find(1).value().job.attempt, 1);
+    EXPECT_EQ(jobs.show(1).value().job.attempt, 1);
     EXPECT_EQ(jobs.move({.queue = "q"}, "later"), 0);
     EXPECT_EQ(jobs.cancel_all({}), 1);
-    EXPECT_EQ(jobs.remove_all({.ids = {1, 2}}), 1);
+    EXPECT_EQ(jobs.delete_all({.ids = {1, 2}}), 1);
     EXPECT_EQ(counted(jobs), "idle 0/0/0/0/0, later 0/0/0/0/0, q 0/0/1/0/0");
     gate.open();
     EXPECT_TRUE(eventually([&] { return listed(jobs, {JobState::done}) == "1"; }));

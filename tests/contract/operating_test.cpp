@@ -109,7 +109,7 @@ TEST_P(Operating, cancel_interrupts_a_running_job_and_it_does_not_run_again) {
         .poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually([&] { return runs == 2; }));
-    EXPECT_EQ(admin().remove(2, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin().delete_job(2, 0ms), CancelResult::requested);
     EXPECT_EQ(admin().cancel("1", soon), CancelResult::cancelled);
     EXPECT_TRUE(eventually([&] { return count() == 1 && has_no_requests(); }));
     EXPECT_EQ(cancelled_rows(), 1);
@@ -145,10 +145,10 @@ TEST_P(Operating, cancel_leaves_dead_letters_alone) {
     insert(session(), {.id = 1}, "graves");
     insert(session(), {.id = 2}, "graves");
     const Admin both(console(), jobs({.queue = false}), {"graves"});
-    EXPECT_EQ(error_of([&] { both.remove(1); }).value().code(), ErrorCode::invalid_config);
+    EXPECT_EQ(error_of([&] { both.delete_job(1); }).value().code(), ErrorCode::invalid_config);
     EXPECT_EQ(both.cancel(2), CancelResult::finished);
-    EXPECT_EQ(both.remove(2), CancelResult::deleted);
-    EXPECT_TRUE(error_of([&] { both.remove_all({.error = ""}); }));
+    EXPECT_EQ(both.delete_job(2), CancelResult::deleted);
+    EXPECT_TRUE(error_of([&] { both.delete_all({.error = ""}); }));
     EXPECT_EQ(count(), 1);
 }
 
@@ -157,9 +157,9 @@ TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
     EXPECT_EQ(admin().cancel(1), CancelResult::cancelled);
     EXPECT_EQ(admin().cancel(1), CancelResult::finished);
     EXPECT_EQ(cancelled_rows(), 1);
-    EXPECT_EQ(admin().remove(1), CancelResult::deleted);
-    EXPECT_EQ(admin().remove(1), CancelResult::not_found);
-    EXPECT_EQ(admin().remove("2b"), CancelResult::not_found);
+    EXPECT_EQ(admin().delete_job(1), CancelResult::deleted);
+    EXPECT_EQ(admin().delete_job(1), CancelResult::not_found);
+    EXPECT_EQ(admin().delete_job("2b"), CancelResult::not_found);
     EXPECT_EQ(Admin(console(), jobs()).cancel(2), CancelResult::deleted) << "no dead state";
     EXPECT_EQ(Admin(console(), jobs({.processed_at = true})).cancel(3), CancelResult::cancelled);
     EXPECT_EQ(session().column("SELECT id FROM jobs WHERE processed_at IS NOT NULL").at(0), "3");
@@ -176,7 +176,7 @@ TEST_P(Operating, bulk_actions_skip_a_running_job_that_no_heartbeat_reports) {
     ASSERT_TRUE(eventually_reported(Event::Kind::started));
     for (const int id : {2, 3}) add({.id = id, .queue = "other", .account = "shared"});
     EXPECT_EQ(admin().cancel_all({}), 2);
-    EXPECT_EQ(admin().remove_all({}), 2);
+    EXPECT_EQ(admin().delete_all({}), 2);
     EXPECT_EQ(count("id = 1 AND failed_at IS NULL"), 1);
 }
 
@@ -194,7 +194,7 @@ TEST_P(Operating, a_request_spares_a_later_job_with_the_same_id) {
         .sync_settle();
     worker.start();
     ASSERT_TRUE(eventually([&] { return step == 1; }));
-    ASSERT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    ASSERT_EQ(admin().delete_job(1, 0ms), CancelResult::requested);
     ++step;
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << "an ack stands";
     add({.id = 1, .payload = "new", .due = far_future});
@@ -287,7 +287,7 @@ TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_
             admin().retry_now({.ids = {id}});
         } else {
             targeted.insert(id);
-            const auto result = i % 3 == 1 ? admin().cancel(id, 0ms) : admin().remove(id, 0ms);
+            const auto result = i % 3 == 1 ? admin().cancel(id, 0ms) : admin().delete_job(id, 0ms);
             if (result == CancelResult::requested) ++in_flight;
         }
         const std::lock_guard lock(mutex);
@@ -480,7 +480,7 @@ TEST_P(Cancelling, a_worker_of_another_queue_does_not_overlook_a_claim) {
     add({.id = 1});
     Claiming holder(database(), mortal_jobs());
     const auto held = holder.next();
-    EXPECT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin().delete_job(1, 0ms), CancelResult::requested);
     auto worker = broker();
     worker.subscribe(describe(ClaimStrategy::row_lock), "other", [](const std::string&) {});
     worker.start();
@@ -497,8 +497,8 @@ TEST_P(Cancelling, a_claimed_job_that_looks_delayed_is_not_changed) {
     const auto held = holder.next();
     session().run(
         "UPDATE jobs SET retry_after = " + instant_from_now(database(), 8) + " WHERE id = 1");
-    EXPECT_EQ(admin().remove_all({.queue = "q"}), 1);
-    EXPECT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin().delete_all({.queue = "q"}), 1);
+    EXPECT_EQ(admin().delete_job(1, 0ms), CancelResult::requested);
     EXPECT_EQ(count("id = 1"), 1);
 }
 
@@ -888,7 +888,7 @@ TEST_P(Restoring, only_its_removal_ends_a_limit_whose_rows_are_gone) {
     session().run("DELETE FROM rowq_limits; DELETE FROM rowq_requests");
     wait_for_a_reading(worker);
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
-    admin().remove_limit("q");
+    admin().delete_limit("q");
     EXPECT_TRUE(eventually_reported(Event::Kind::started, 3));
     gate.open();
 }
@@ -902,7 +902,7 @@ TEST_P(Restoring, a_new_worker_knows_the_pauses_and_limits_of_emptied_tables) {
     ASSERT_EQ(admin().limits().size(), 1U);
     EXPECT_EQ(admin().limits().at(0).limit, limit);
     EXPECT_TRUE(admin().resume("q"));
-    EXPECT_TRUE(admin().remove_limit("a b"));
+    EXPECT_TRUE(admin().delete_limit("a b"));
     EXPECT_FALSE(is_paused(started_worker()));
     EXPECT_TRUE(admin().limits().empty());
 }
@@ -981,7 +981,7 @@ TEST_P(DeadLetterNames, must_not_be_another_spelling_of_the_job_table) {
         const auto error = start_error(worker);
         EXPECT_TRUE(error && error->code() == ErrorCode::invalid_config) << name;
         const Admin operator_of(console(), jobs({.queue = false}), {name});
-        EXPECT_TRUE(error_of([&] { operator_of.remove_all({.state = JobState::dead}); })) << name;
+        EXPECT_TRUE(error_of([&] { operator_of.delete_all({.state = JobState::dead}); })) << name;
     }
 }
 

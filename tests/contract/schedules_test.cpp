@@ -29,7 +29,7 @@ protected:
 
     [[nodiscard]] Admin admin() { return {*client, jobs()}; }
     [[nodiscard]] ScheduleInfo stored(const std::string& name = "s") {
-        return admin().find_schedule(name).value();
+        return admin().show_schedule(name).value();
     }
     [[nodiscard]] static Schedule rare(const std::string& name = "s") {
         return {.name = name, .every = long_interval, .queue = "q", .payload = name};
@@ -128,8 +128,8 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     admin().add_schedule(rare("t"));
     EXPECT_TRUE(admin().schedules("", 1).more);
     EXPECT_EQ(admin().schedules("s").schedules.at(0).schedule.name, "t");
-    EXPECT_TRUE(admin().remove_schedule("s"));
-    EXPECT_FALSE(admin().remove_schedule("s"));
+    EXPECT_TRUE(admin().delete_schedule("s"));
+    EXPECT_FALSE(admin().delete_schedule("s"));
     EXPECT_THROW(admin().pause_schedule("s"), Error);
 }
 
@@ -343,7 +343,7 @@ TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
     }
     EXPECT_EQ(
         session().rows("SELECT id, state, tries, tenant FROM tasks WHERE run_at >= made"),
-        (Rows{{adopted.find_schedule("s").value().last_job.value(), "new", "1", "7"}}));
+        (Rows{{adopted.show_schedule("s").value().last_job.value(), "new", "1", "7"}}));
 }
 
 TEST_P(Schedules, are_optional_and_not_run_by_a_draining_broker) {

@@ -193,8 +193,8 @@ TEST_P(UniqueJobs, one_deferred_job_waits_for_a_running_job) {
     EXPECT_EQ(payloads(), (Texts{"a", "e"}));
 
     const Admin admin(*pushing, jobs());
-    EXPECT_EQ(admin.find(first.id).value().unique_key, "key");
-    EXPECT_EQ(admin.find(third.id).value().unique_key, "key");
+    EXPECT_EQ(admin.show(first.id).value().unique_key, "key");
+    EXPECT_EQ(admin.show(third.id).value().unique_key, "key");
     const auto reason = admin.explain(third.id).reasons.front();
     EXPECT_EQ(reason.code, "deferred");
     EXPECT_EQ(reason.blocking_job, first.id);
@@ -314,7 +314,7 @@ TEST_P(UniqueJobs, a_bulk_push_keeps_its_order_while_a_job_of_its_keys_runs) {
 
 TEST_P(UniqueJobs, retrying_a_queue_does_not_release_a_deferred_job) {
     add_pair();
-    Admin(*pushing, jobs()).retry_now({.queue = "q"});
+    Admin(*pushing, jobs()).retry_now({JobState::scheduled, "q"});
     EXPECT_EQ(drain(jobs()), (Texts{"a", "b"}));
 }
 
@@ -344,9 +344,9 @@ TEST_P(UniqueJobs, a_deferred_job_runs_however_an_operator_ends_the_existing_one
     const Admin admin(*pushing, jobs());
     const std::vector<std::function<void()>> endings{
         [&] { admin.cancel(1); },
-        [&] { admin.remove(1); },
+        [&] { admin.delete_job(1); },
         [&] { admin.cancel_all({.ids = {1}}); },
-        [&] { admin.remove_all({.ids = {1}}); },
+        [&] { admin.delete_all({.ids = {1}}); },
         [&] { session().run("DELETE FROM jobs WHERE id = 1"); },
         [&] { session().run("UPDATE jobs SET queue = 'other' WHERE id = 1"); },
         [&] { session().run("UPDATE jobs SET failed_at = retry_after WHERE id = 1"); }};

@@ -21,7 +21,7 @@ class Privileges:
             time.sleep(0.1)
 
     def test_roles_suffice(self):
-        self.rowq("owner", "init", "--unique-keys")
+        self.rowq("owner", "init", "--with", "unique-keys")
         self.rowq("operator", "limit", "--concurrency", "2")
         self.rowq("operator", "pause")
         self.rowq("operator", "resume")
@@ -41,8 +41,8 @@ class Privileges:
         self.rowq("operator", "delete", "1")
         self.rowq("operator", "schedule", "add", "tick", "--every", "1s", "echo scheduled")
         self.assertEqual(worker.stdout.readline(), "scheduled\n")
-        self.rowq("operator", "schedule", "rm", "tick")
-        self.rowq("operator", "limit", "--remove")
+        self.rowq("operator", "schedule", "delete", "tick")
+        self.rowq("operator", "limit", "--delete")
         worker.terminate()
         self.assertNotRegex(worker.communicate()[1], '(?i)denied|grant|"event":"error"')
 

@@ -221,7 +221,7 @@ private:
 
     void cancel(std::int64_t id, bool deletes) {
         const Time begin = now();
-        const auto result = deletes ? admin_.remove(id, 0ms) : admin_.cancel(id, 0ms);
+        const auto result = deletes ? admin_.delete_job(id, 0ms) : admin_.cancel(id, 0ms);
         note(fmt::format(
             "{} id {}: {}", deletes ? "delete" : "cancel", id, rowq::to_string(result)));
         Job& job = job_with(id);
@@ -285,7 +285,7 @@ private:
         for (const auto& id : dead_ids()) {
             Job& job = job_with(std::stoll(id));
             job.found_dead = std::min(job.found_dead, now());
-            note(fmt::format("delete dead id {}: {}", id, admin_.remove_all({.ids = {job.id}})));
+            note(fmt::format("delete dead id {}: {}", id, admin_.delete_all({.ids = {job.id}})));
         }
         const auto parked = "retry_after BETWEEN " + instant_from_now(*database_, 3'000) + " AND " +
                             instant_from_now(*database_, 4'000);

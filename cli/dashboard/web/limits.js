@@ -7,7 +7,7 @@ import { h } from './dom.js';
 import { number, plural } from './format.js';
 
 const subjectOf = (limit, info) =>
-    `${limit.per_key ? 'each key of ' : ''}${queueName(limit.queue, info)}`;
+    `${limit.per_partition_key ? 'each key of ' : ''}${queueName(limit.queue, info)}`;
 
 // The queue and scope of an existing limit cannot be changed.
 async function editLimit(info, limit, isNew) {
@@ -15,7 +15,7 @@ async function editLimit(info, limit, isNew) {
     const integer = (label, value, placeholder) =>
         input(label, { type: 'number', min: 1, value, placeholder });
     const queue = input('Queue', { value: limit.queue, disabled: !isNew });
-    const perKey = input('Per key', { type: 'checkbox', checked: limit.per_key, disabled: !isNew });
+    const perKey = input('Per key', { type: 'checkbox', checked: limit.per_partition_key, disabled: !isNew });
     const concurrency = integer('Concurrency', limit.concurrency, 'none');
     const rate = input('Rate', { value: limit.rate, placeholder: 'none, or as in 100/s' });
     const burst = integer('Burst', limit.burst, '0.1 s of the rate');
@@ -30,7 +30,7 @@ async function editLimit(info, limit, isNew) {
     const integerOf = ({ value }) => (value === '' ? null : Number(value));
     const changed = await post('limit/set', {
         queue: queue.value,
-        per_key: perKey.checked,
+        per_partition_key: perKey.checked,
         concurrency: integerOf(concurrency),
         rate: rate.value.trim() || null,
         burst: integerOf(burst),
@@ -38,10 +38,10 @@ async function editLimit(info, limit, isNew) {
     toast(`Limited ${subjectOf(changed, info)}. Workers follow within 2 s.`);
 }
 
-async function removeLimit(info, limit) {
+async function deleteLimit(info, limit) {
     const effect = h('p', `Workers then run the jobs of ${subjectOf(limit, info)} without it.`);
     if (!(await confirm('Delete the limit?', effect, 'Delete', 'danger'))) return;
-    await post('limit/remove', { queue: limit.queue, per_key: limit.per_key });
+    await post('limit/delete', { queue: limit.queue, per_partition_key: limit.per_partition_key });
     toast('Deleted the limit. Workers follow within 2 s.');
 }
 
@@ -50,7 +50,7 @@ export const addLimitButton = (info, queue) =>
     info.has_control_tables &&
     actionButton(info, 'Set a limit', () => editLimit(info, { queue }, true));
 
-function status({ per_key: perKey, reached }) {
+function status({ per_partition_key: perKey, reached }) {
     if (reached === 0) return badge('not reached', 'neutral');
     return badge(perKey ? `reached by ${plural(reached, 'key')}` : 'reached', 'warning');
 }
@@ -65,16 +65,16 @@ export function limitTable(limits, info) {
         actionButton(info, 'Edit', () => editLimit(info, limit, false), {
             name: `Edit the limit of ${subjectOf(limit, info)}`,
         }),
-        actionButton(info, 'Delete', () => removeLimit(info, limit), {
+        actionButton(info, 'Delete', () => deleteLimit(info, limit), {
             name: `Delete the limit of ${subjectOf(limit, info)}`,
         }));
-    const keyOf = (limit) => `${limit.per_key} ${limit.queue}`;
+    const keyOf = (limit) => `${limit.per_partition_key} ${limit.queue}`;
     return limits.length > 0 && table('Limits', limits, keyOf, [
         {
             title: 'Limit',
             kind: 'lead',
             cell: (limit) =>
-                [queueLink(limit.queue, info), limit.per_key && h('span.muted', ' per key')],
+                [queueLink(limit.queue, info), limit.per_partition_key && h('span.muted', ' per key')],
         },
         { title: 'Status', cell: status },
         count('Concurrency', 'concurrency'),

@@ -173,6 +173,8 @@ void check_workers(Examination& exam) {
             is_dead_letter(live, queue.queue))
             continue;
         auto evidence = about_queue(queue.queue, {{"due jobs", rowq::to_string(queue.due)}});
+        if (queue.deferred.value > 0)
+            evidence.emplace_back("deferred jobs", rowq::to_string(queue.deferred));
         if (queue.oldest_due) {
             const auto age = stats.now - *queue.oldest_due;
             if (age < exam.options().max_due_age) continue;

@@ -102,7 +102,7 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
     add_group("Run jobs", {add_init, add_push, add_work, add_schedule});
     add_group(
         "Inspect", {add_stats, add_ls, add_show, add_explain, add_workers, add_doctor, add_ui});
-    add_group("Change jobs", {add_retry, add_redrive, add_cancel, add_delete, add_purge});
+    add_group("Change jobs", {add_retry, add_move, add_redrive, add_cancel, add_delete, add_purge});
     add_group("Control queues", {add_pause, add_resume, add_limit});
     add_group("Prepare a database", {add_adopt, add_migrate, add_register, add_bench});
 }

@@ -23,7 +23,7 @@ constexpr RenamedKey renamed_keys[]{
     {"key_weights", "fair", " = { KEY = WEIGHT }"},
     {"pool_priority", "priority", ""},
     {"pool_weight", "weight", ""},
-    {"per_partition_key", "per_partition_key", ""},
+    {"per_key", "per_partition_key", ""},
     {"tz", "time_zone", ""}};
 
 // The Levenshtein distance.

@@ -51,7 +51,7 @@ double saturation(
     const double seconds = options.duration.count();
     const auto database =
         database_with_jobs(server, 10'000 + static_cast<long long>(seconds * 500));
-    if (limit.per_key) {
+    if (limit.per_partition_key) {
         database->session().run(fmt::format(
             "UPDATE jobs SET account = CAST(id % {} AS char(20));"
             "CREATE INDEX jobs_by_key ON jobs (queue, account, priority, retry_after, id)",
@@ -77,9 +77,9 @@ double saturation(
     std::list<rowq::Broker> all;
     for (int i = 0; i < brokers; ++i) {
         auto& broker = all.emplace_back(url_of(*database), rowq::BrokerOptions().observer(errors));
-        broker.subscribe(table_for(strategy, limit.per_key), "q", handler)
+        broker.subscribe(table_for(strategy, limit.per_partition_key), "q", handler)
             .workers(options.workers.front())
-            .order(limit.per_key ? rowq::Ordering::none : rowq::Ordering::key_local);
+            .order(limit.per_partition_key ? rowq::Ordering::none : rowq::Ordering::key_local);
         broker.start();
     }
     from = SteadyClock::now() + 1s; // after the burst and the first connections
@@ -124,7 +124,7 @@ void measure(Server server, ClaimStrategy strategy, const Options& options) {
     }
     fmt::print(
         row_format, case_name(server, strategy), used({.queue = "q", .concurrency = slots}),
-        used({.queue = "q", .per_key = true, .concurrency = slots / keys}),
+        used({.queue = "q", .per_partition_key = true, .concurrency = slots / keys}),
         used({.queue = "q", .rate = rowq::Rate{50, 1s}}),
         used({.queue = "q", .rate = rowq::Rate{300, 1s}}), median_and_range(ratios, 2));
     std::fflush(stdout);

@@ -13,7 +13,7 @@ Rate parse_rate(std::string_view option, const std::string& text) {
 }
 
 nlohmann::json limit_json(const Limit& limit) {
-    nlohmann::json object{{"queue", limit.queue}, {"per_key", limit.per_key}};
+    nlohmann::json object{{"queue", limit.queue}, {"per_partition_key", limit.per_partition_key}};
     if (limit.concurrency) object["concurrency"] = *limit.concurrency;
     if (!limit.rate) return object;
     object["rate"] = to_string(*limit.rate);

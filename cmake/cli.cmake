@@ -26,7 +26,7 @@ rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
-target_link_libraries(rowq_cli_core PUBLIC rowq_internal rowq_metrics)
+target_link_libraries(rowq_cli_core PUBLIC rowq fmt::fmt Threads::Threads rowq_metrics)
 target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto)
 
 # The dashboard's files are compiled into the program.

@@ -40,7 +40,7 @@ if(ROWQ_SQLITE)
     target_link_libraries(rowq PRIVATE PkgConfig::sqlite3)
 endif()
 
-# Gives the CLI and the tests access to the internal headers in src/.
+# Gives the tests and the benchmarks access to the internal headers in src/.
 add_library(rowq_internal INTERFACE)
 target_link_libraries(rowq_internal INTERFACE rowq fmt::fmt Threads::Threads)
 target_include_directories(rowq_internal INTERFACE ${PROJECT_SOURCE_DIR}/src)

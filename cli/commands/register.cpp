@@ -42,7 +42,7 @@ void print_registration(const GlobalOptions& globals, const std::optional<Regist
 
 void run_register(const GlobalOptions& globals, const RegisterCommand& command) {
     if ((command.show || command.remove) && !command.claim.empty())
-        throw UsageError("--show and --remove take no --claim, --lock-key or --order");
+        throw UsageError("--show and --delete take no --claim, --lock-key or --order");
     Broker broker(without_file_creation(globals.db), broker_options(globals));
     const RegisterOptions options{.replace = command.replace};
     if (command.remove)
@@ -71,7 +71,7 @@ void add_register(CLI::App& app, const GlobalOptions& globals) {
         parser->add_flag("--replace", command->replace, "Overwrite a different registration");
     auto* show =
         parser->add_flag("--show", command->show, "Print the registration")->excludes(replace);
-    parser->add_flag("--remove", command->remove, "Delete the registration, but keep the table")
+    parser->add_flag("--delete", command->remove, "Delete the registration, but keep the table")
         ->excludes(replace, show);
     parser->callback([&globals, command] { run_register(globals, *command); });
 }

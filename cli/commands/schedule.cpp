@@ -93,7 +93,7 @@ void run_schedule_add(const GlobalOptions& globals, const ScheduleCommand& comma
     }
     const AdminSession session(globals);
     const auto change = session.admin.add_schedule(schedule);
-    const auto stored = session.admin.find_schedule(schedule.name);
+    const auto stored = session.admin.show_schedule(schedule.name);
     if (!stored) reject_unknown_schedule(schedule.name);
     auto object = AdminJson::of(*stored);
     object["change"] = to_string(change);
@@ -152,7 +152,7 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
 
 void run_schedule_delete(const GlobalOptions& globals, const ScheduleCommand& command) {
     const auto& name = command.schedule.name;
-    if (!AdminSession(globals).admin.remove_schedule(name)) reject_unknown_schedule(name);
+    if (!AdminSession(globals).admin.delete_schedule(name)) reject_unknown_schedule(name);
     report_schedule(globals, {{"name", name}, {"deleted", true}}, "schedule " + name + " deleted");
 }
 
@@ -181,7 +181,7 @@ void run_schedule_now(const GlobalOptions& globals, const ScheduleCommand& comma
 void run_schedule_next(const GlobalOptions& globals, const ScheduleCommand& command) {
     auto schedule = command.schedule;
     if (!schedule.name.empty()) {
-        const auto stored = AdminSession(globals).admin.find_schedule(schedule.name);
+        const auto stored = AdminSession(globals).admin.show_schedule(schedule.name);
         if (!stored) reject_unknown_schedule(schedule.name);
         schedule = stored->schedule;
     }

@@ -72,7 +72,7 @@ struct BulkOptions {
     std::function<void(std::int64_t)> progress = {};
 };
 
-/// What Admin::cancel() or Admin::remove() did.
+/// What Admin::cancel() or Admin::delete_job() did.
 enum class CancelResult : std::uint8_t {
     cancelled, ///< the job is cancelled, or marked as done if the table has no dead state
     deleted,   ///< the row is gone; if the job was running, its handler may have acked
@@ -165,8 +165,8 @@ public:
     /// Lists the pauses in effect. Empty without control tables.
     [[nodiscard]] std::vector<Pause> pauses() const;
 
-    /// Limits a queue across all processes, within 2 s and until remove_limit(). Replaces the limit
-    /// with the same `queue` and `per_key`. Running jobs finish. Needs the control tables.
+    /// Limits a queue across all processes, within 2 s and until delete_limit(). Replaces the limit
+    /// with the same `queue` and `per_partition_key`. Running jobs finish. Needs the control tables.
     ///
     /// Brokers with `use_control_tables(false)` ignore [limits](docs/share-capacity/limits.md).
     void set_limit(const Limit& limit) const;
@@ -178,7 +178,7 @@ public:
 
     /// Removes a limit, within 2 s. Needs the control tables.
     /// @return False if there was none.
-    bool remove_limit(const std::string& queue, bool per_key = false) const;
+    bool delete_limit(const std::string& queue, bool per_partition_key = false) const;
 
     /// Lists the limits and their use, in the order of their queues. Empty without control tables.
     [[nodiscard]] std::vector<LimitStatus> limits() const;
@@ -215,7 +215,7 @@ public:
         const JobFilter& filter, const std::string& to, const BulkOptions& options = {}) const;
 
     /// Deletes jobs.
-    std::int64_t remove_all(const JobFilter& filter, const BulkOptions& options = {}) const;
+    std::int64_t delete_all(const JobFilter& filter, const BulkOptions& options = {}) const;
 
     /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
     /// revived only if the filter names their ids or their state.
@@ -246,13 +246,13 @@ public:
         const std::string& after = {}, std::size_t limit = 1'000) const;
 
     /// Returns one schedule, or std::nullopt if there is none.
-    [[nodiscard]] std::optional<ScheduleInfo> find_schedule(const std::string& name) const;
+    [[nodiscard]] std::optional<ScheduleInfo> show_schedule(const std::string& name) const;
 
     /// Counts the schedules. All zero without the control tables.
     [[nodiscard]] ScheduleStats schedule_stats() const;
 
     /// Deletes a schedule, but not its jobs. Returns false if there was none.
-    bool remove_schedule(const std::string& name) const;
+    bool delete_schedule(const std::string& name) const;
 
     /// Stops a schedule from enqueueing jobs, at once. Returns false if it was paused already.
     /// @throws Error `invalid_config` if there is no such schedule, as do the next two methods.

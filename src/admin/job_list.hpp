@@ -13,7 +13,7 @@ namespace rowq::detail::admin {
     const JobTables& tables, const sql::JobView& view, const JobFilter& filter,
     std::size_t payload_bytes);
 
-// Implements Admin::find().
+// Implements Admin::show().
 [[nodiscard]] std::optional<JobDetails> find_job(const JobTables& tables, const Id& id);
 
 // Implements Admin::list().

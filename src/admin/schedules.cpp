@@ -63,7 +63,7 @@ SchedulePage Admin::schedules(const std::string& after, std::size_t limit) const
     return page;
 }
 
-std::optional<ScheduleInfo> Admin::find_schedule(const std::string& name) const {
+std::optional<ScheduleInfo> Admin::show_schedule(const std::string& name) const {
     return with_schedule(*source_, name, [&](OpenSchedules& open) -> std::optional<ScheduleInfo> {
         if (!detail::cron::is_schedule_name(name)) return std::nullopt;
         auto found = open.store.find(name).found;
@@ -78,7 +78,7 @@ ScheduleStats Admin::schedule_stats() const {
     return open.store.stats();
 }
 
-bool Admin::remove_schedule(const std::string& name) const {
+bool Admin::delete_schedule(const std::string& name) const {
     return with_schedule(*source_, name, [&](OpenSchedules& open) {
         return detail::cron::is_schedule_name(name) && open.store.remove(name);
     });

@@ -94,7 +94,8 @@ void LimitAgent::apply(std::span<const Limit> limits) {
         if (!consumer->set_limits(selected, store_.statements())) continue;
         if (!selected.closed_queues.empty())
             consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
-        if (std::ranges::none_of(selected.all, &Limit::per_key) || !queue.key_plans) continue;
+        if (std::ranges::none_of(selected.all, &Limit::per_partition_key) || !queue.key_plans)
+            continue;
         if (queue.table.fair()) continue; // that warns at startup
         if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
             consumer->reporter().warn(advice);

@@ -60,13 +60,13 @@ std::vector<Limit> decode_limits(const db::Result& rows) {
     for (std::size_t row = 0; row < rows.rows(); ++row) limits.push_back(decode_limit(rows, row));
     std::erase_if(limits, [](const Limit& limit) { return !limit.concurrency && !limit.rate; });
     std::sort(limits.begin(), limits.end(), [](const Limit& a, const Limit& b) {
-        return std::tie(a.queue, a.per_key) < std::tie(b.queue, b.per_key);
+        return std::tie(a.queue, a.per_partition_key) < std::tie(b.queue, b.per_partition_key);
     });
-    // Rows describe the same limit only if one has an invalid `per_key`.
+    // Rows describe the same limit only if one has an invalid `per_partition_key`.
     std::vector<Limit> merged;
     for (auto& limit : limits) {
         if (!merged.empty() && merged.back().queue == limit.queue &&
-            merged.back().per_key == limit.per_key)
+            merged.back().per_partition_key == limit.per_partition_key)
             tighten(merged.back(), limit);
         else
             merged.push_back(std::move(limit));
@@ -98,7 +98,7 @@ bool LimitStore::declare(const Limit& limit) {
     const auto rows = read_rows();
     for (std::size_t row = 0; row < rows.rows(); ++row) {
         const auto stored = decode_limit(rows, row);
-        if (stored.queue == limit.queue && stored.per_key == limit.per_key &&
+        if (stored.queue == limit.queue && stored.per_partition_key == limit.per_partition_key &&
             as_text(rows.at(row, 6)) == declaration)
             return false;
     }
@@ -106,10 +106,10 @@ bool LimitStore::declare(const Limit& limit) {
     return true;
 }
 
-bool LimitStore::remove(const std::string& queue, bool per_key) {
+bool LimitStore::remove(const std::string& queue, bool per_partition_key) {
     return change(
-               {queue, per_key},
-               db::make_call(sql_->delete_limit, {queue, std::int64_t{per_key}})) > 0;
+               {queue, per_partition_key},
+               db::make_call(sql_->delete_limit, {queue, std::int64_t{per_partition_key}})) > 0;
 }
 
 void LimitStore::prune_usage() { write(std::array{db::make_call(sql_->prune_usage)}); }
@@ -124,8 +124,8 @@ void LimitStore::store(const Limit& limit, Value declaration) {
     change(
         limit, db::make_call(
                    sql_->upsert_limit,
-                   {limit.queue, std::int64_t{limit.per_key}, integer_or_null(limit.concurrency),
-                    rate ? Value{rate->jobs} : Value{},
+                   {limit.queue, std::int64_t{limit.per_partition_key},
+                    integer_or_null(limit.concurrency), rate ? Value{rate->jobs} : Value{},
                     rate ? Value{std::int64_t{rate->period.count()}} : Value{},
                     rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)}));
 }

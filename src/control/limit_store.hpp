@@ -13,7 +13,7 @@
 
 namespace rowq::detail::control {
 
-// Decodes the result of LimitSql::select_limits, in the order of queue and `per_key`. Values that
+// Decodes the result of LimitSql::select_limits, in the order of queue and `per_partition_key`. Values that
 // are out of range, as after an edit with SQL, become the nearest valid ones. Those that are not
 // integers become the strictest valid ones, so that a damaged row never lifts a limit.
 [[nodiscard]] std::vector<Limit> decode_limits(const db::Result& rows);
@@ -38,7 +38,7 @@ public:
     void set(const Limit& limit);
     // Like set(), unless the limit exists and was last declared with these values.
     bool declare(const Limit& limit);
-    bool remove(const std::string& queue, bool per_key);
+    bool remove(const std::string& queue, bool per_partition_key);
     void prune_usage();
 
 private:

@@ -34,7 +34,7 @@ std::optional<Registration> decode_registration(
             ErrorCode::schema,
             fmt::format(
                 "the table is registered in {} with settings that this version of rowq does not "
-                "support: upgrade rowq, or run \"{} --remove\"",
+                "support: upgrade rowq, or run \"{} --delete\"",
                 sql::registrations_table, command_for("register", job_table)))
             .at(job_table, "");
     return found;

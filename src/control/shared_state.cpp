@@ -33,7 +33,7 @@ std::string_view name_of(RecordKind kind) {
 }
 
 RecordKind record_kind_of(const Limit& limit) {
-    return limit.per_key ? RecordKind::per_key_limit : RecordKind::limit;
+    return limit.per_partition_key ? RecordKind::per_key_limit : RecordKind::limit;
 }
 
 std::string record_action(RecordKind kind, bool has_ended) {
@@ -75,7 +75,7 @@ std::string warning_about_missing_row(RecordKind kind, const std::string& queue)
         "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
         "unless a dump is being restored, end it with \"rowq {}\"{}, in this version of rowq",
         name_of(kind), queue.empty() ? "the table" : "queue " + printable(queue),
-        is_pause ? sql::pauses_table : sql::limits_table, is_pause ? "resume" : "limit --remove",
+        is_pause ? sql::pauses_table : sql::limits_table, is_pause ? "resume" : "limit --delete",
         queue.empty() ? "" : " and its --queue");
 }
 
@@ -202,7 +202,7 @@ Directives SharedState::directives(const sql::LimitSql* limits) {
         } else if (kind != record_kinds.end()) { // a later version may add other actions
             auto limit = decode_record_subject(name);
             const Key key(static_cast<RecordKind>(kind - record_kinds.begin()), limit.queue);
-            limit.per_key = key.first == RecordKind::per_key_limit;
+            limit.per_partition_key = key.first == RecordKind::per_key_limit;
             const auto revision = integer_at(rows, i, 3); // the next write resets a damaged one
             records[key] = {
                 revision > max_stored_milliseconds ? 0 : revision,
@@ -257,8 +257,9 @@ void SharedState::keep_until_ended(
         else
             found.limits.push_back(one.limit);
     }
-    std::ranges::sort(
-        found.limits, {}, [](const Limit& limit) { return std::tie(limit.queue, limit.per_key); });
+    std::ranges::sort(found.limits, {}, [](const Limit& limit) {
+        return std::tie(limit.queue, limit.per_partition_key);
+    });
 }
 
 void SharedState::pause(const std::string& queue) {

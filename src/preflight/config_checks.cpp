@@ -34,7 +34,7 @@ Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalo
         findings.push_back(
             {ErrorCode::schema,
              fmt::format("column \"{}\" is not defined as a bucket column", bucket->name),
-             "copy its definition from \"rowq init --distributed --print\""});
+             "copy its definition from \"rowq init --with distributed --print\""});
     const auto* key = table.keyed() ? catalog.find(table.column(Role::partition_key)) : nullptr;
     if (key != nullptr && key->type != "text")
         findings.push_back(

@@ -34,7 +34,7 @@ Findings check_citus_table(const CitusTable& table) {
         return Findings{{ErrorCode::invalid_config, std::move(message), std::move(hint)}};
     };
     const std::string supported =
-        "use a table from \"rowq init --distributed\" with leases and the role bucket in its "
+        "use a table from \"rowq init --with distributed\" with leases and the role bucket in its "
         "description, or keep the table out of Citus with undistribute_table()";
     if (table.column.empty())
         return refusal(

@@ -54,7 +54,7 @@ TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed
     folder.write("t.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
     check(drain + "--config t.toml", 1, "--claim row-lock --replace");
     check("rowq register --config t.toml --replace && " + drain + "--config t.toml");
-    check("rowq register --remove && " + keyed, 0, "is not registered");
+    check("rowq register --delete && " + keyed, 0, "is not registered");
 }
 
 TEST_P(ControlTables, a_broker_checks_every_spelling_of_the_table) {
@@ -133,7 +133,7 @@ TEST_P(ControlTables, of_a_newer_version_work_unless_a_setting_is_unknown) {
     check("rowq migrate && " + drain, 0, "999, which is newer");
     session().run("UPDATE rowq_tables SET fifo_order = 'future'");
     check(drain, 1, "upgrade rowq");
-    check("rowq register --remove && " + drain);
+    check("rowq register --delete && " + drain);
 }
 
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {

@@ -52,8 +52,9 @@ TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
 }
 
 TEST_P(DeadJobs, init_keeps_done_jobs_if_asked) {
-    EXPECT_EQ(run("rowq init --keep-done").status, 1) << "the table exists without processed_at";
-    output("rowq init --table kept --keep-done; rowq push --table kept x");
+    EXPECT_EQ(run("rowq init --with done-jobs").status, 1)
+        << "the table exists without processed_at";
+    output("rowq init --table kept --with done-jobs; rowq push --table kept x");
     const auto ended = run(work("--table kept --drain --exec true"));
     EXPECT_EQ(ended.err.find("INDEX"), std::string::npos) << ended.err;
     EXPECT_EQ(listed("rowq ls --table kept"), "1:done:1 ");
@@ -102,7 +103,8 @@ payload = "payload"
     EXPECT_GT(stats.at("oldest_due_seconds"), 1e9);
     for (const char* key : {"oldest_due_seconds", "paused", "workers"}) stats.erase(key);
     EXPECT_EQ(
-        stats.dump(), R"({"dead":2,"delayed":0,"done":2,"due":2,"queue":"default","running":1})");
+        stats.dump(),
+        R"({"cancelled":0,"dead":2,"deferred":0,"done":2,"due":2,"queue":"default","retrying":0,"running":1,"scheduled":0})");
     EXPECT_EQ(output(tasks + "purge --older-than 1h"), "1 deleted\n");
     EXPECT_EQ(output(tasks + "purge --older-than 1h --state dead"), "1 deleted\n");
     EXPECT_EQ(output(tasks + "redrive --queue default"), "1 moved\n");

@@ -218,7 +218,8 @@ TEST_P(ExistingTables, adopt_reads_check_constraints_and_marks_its_guesses) {
 
 TEST_P(ExistingTables, finished_jobs_of_the_standard_table_never_run_with_a_partial_description) {
     ASSERT_EQ(
-        run("rowq init --table tasks --keep-done; seq 3 | rowq push --table tasks --lines").status,
+        run("rowq init --table tasks --with done-jobs; seq 3 | rowq push --table tasks --lines")
+            .status,
         0);
     session().run("UPDATE tasks SET failed_at = created_at WHERE id = 1");
     session().run("UPDATE tasks SET processed_at = created_at WHERE id = 2");

@@ -41,7 +41,7 @@ NAMES = {
     "limit": {
         "c++ cli toml": "burst concurrency per_partition_key queue rate",
         "c++": "jobs period",
-        "cli": "remove",
+        "cli": "delete",
         "toml": "route table",
     },
     "table": {

@@ -34,9 +34,9 @@ TEST_P(ScheduleCommands, manage_a_schedule) {
     const auto listed = nlohmann::json::parse(run("rowq schedule ls --json").out);
     EXPECT_EQ(listed.at("last_job"), "1");
     EXPECT_EQ(listed.at("headers").at("a"), "b");
-    expect_output("schedule rm report", 0, "deleted");
+    expect_output("schedule delete report", 0, "deleted");
 
-    expect_output("schedule rm report", 1, "there is no schedule \"report\"");
+    expect_output("schedule delete report", 1, "there is no schedule \"report\"");
     expect_output("schedule run report", 1, "no such schedule");
     expect_output("schedule add x p", 2, "pass --cron or --every");
     expect_output("schedule add x --cron '61 * * * *' p", 2, "from 0 to 59");

@@ -69,7 +69,7 @@ TEST_P(StandardTable, has_the_variants_of_init) {
         {"--claim row-lock --order queue",
          {.name = "ordered", .claim = ClaimStrategy::row_lock, .order = Ordering::queue},
          {"row-lock", "", FifoOrder::strict}},
-        {"--claim advisory --keep-done --partition-key",
+        {"--claim advisory --with done-jobs,partition-key",
          {.name = "keyed",
           .claim = ClaimStrategy::advisory,
           .partition_key = true,
@@ -116,13 +116,13 @@ TEST_P(StandardTable, keeps_the_lock_key_of_an_existing_table) {
     create_standard_table(owner, {.claim = ClaimStrategy::advisory});
     EXPECT_EQ(key(), "{id}");
     for (const std::string& command : {init, std::string("rowq register --claim advisory")}) {
-        shell("rowq register --remove && " + command);
+        shell("rowq register --delete && " + command);
         EXPECT_EQ(key(), "{id}") << command;
     }
-    shell("rowq register --remove");
+    shell("rowq register --delete");
     database->session().run(shell(init + " --print"));
     EXPECT_EQ(key(), "{id}");
-    shell("rowq register --remove && rowq register --claim advisory --replace && " + init);
+    shell("rowq register --delete && rowq register --claim advisory --replace && " + init);
     EXPECT_EQ(key(), own_key("rowq_jobs"));
 }
 
@@ -157,7 +157,7 @@ TEST_P(StandardTable, does_not_wait_for_writers_once_it_exists) {
 
 TEST_P(StandardTable, follows_the_columns_of_an_existing_table) {
     shell(
-        "rowq init --keep-done && rowq push old && rowq work --drain --poll-interval 20ms --exec true");
+        "rowq init --with done-jobs && rowq push old && rowq work --drain --poll-interval 20ms --exec true");
     shell("rowq push new");
     auto owner = broker();
     EXPECT_EQ(drain(create_standard_table(owner)), "new");

@@ -130,12 +130,14 @@ TEST_P(Ui, every_operation_works_as_documented) {
             .at("rate"),
         "60/m");
     EXPECT_EQ(get("/limits").at("limits").at(0).at("slots_in_use"), 0);
-    EXPECT_EQ(post("/limit/remove", R"({"queue": "x"})").at("changed"), true);
+    EXPECT_EQ(post("/limit/delete", R"({"queue": "x"})").at("changed"), true);
     const std::string filter = R"({"filter": {"error": "exit status 1: full"}, )";
     EXPECT_EQ(post("/jobs/redrive", filter + R"("dry_run": true})").at("count"), 3);
     EXPECT_EQ(post("/jobs/redrive", filter + R"("limit": 2, "to": "again"})").at("count"), 2);
     EXPECT_EQ(post("/jobs/cancel", R"({"filter": {"queue": "again"}})").at("count"), 2);
-    EXPECT_EQ(post("/jobs/delete", R"({"filter": {"state": "dead"}})").at("count"), 3);
+    EXPECT_EQ(post("/jobs/delete", R"({"filter": {"state": "dead"}})").at("count"), 1);
+    EXPECT_EQ(
+        post("/jobs/delete", R"({"filter": {"state": "cancelled", "kind": ""}})").at("count"), 2);
     EXPECT_EQ(post("/jobs/retry", R"({"filter": {"ids": ["4"]}})").at("count"), 1);
     EXPECT_EQ(post("/job/cancel", R"({"id": "5"})").at("result"), "cancelled");
     EXPECT_EQ(post("/job/delete", R"({"id": "6"})").at("result"), "deleted");

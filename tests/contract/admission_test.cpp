@@ -93,7 +93,7 @@ TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
     EXPECT_TRUE(eventually_left("3, 4", 2));
     EXPECT_EQ(recorder->count(Event::Kind::released), 1U);
 
-    admin().remove_limit("slow");
+    admin().delete_limit("slow");
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
     EXPECT_TRUE(started().ends_with(" 3 4")) << started();
     EXPECT_EQ(recorder->troubles(), "");
@@ -101,7 +101,7 @@ TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
 
 TEST_P(AdmittedInOrder, each_ordered_key_has_its_own_rate) {
     add_keys("aaabbc");
-    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h, 2}});
     auto first = broker(), second = broker();
     for (auto* worker : {&first, &second}) {
         worker->subscribe(keyed(), "q", record())
@@ -118,7 +118,7 @@ TEST_P(AdmittedInOrder, each_ordered_key_has_its_own_rate) {
 
 TEST_P(AdmittedInOrder, an_ordered_key_goes_on_when_its_next_token_is_due) {
     add_keys("aaaa");
-    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{10, 1s, 1}});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{10, 1s, 1}});
     auto worker = broker();
     worker.subscribe(keyed(), "q", record())
         .order(Ordering::key_relaxed)
@@ -133,7 +133,7 @@ TEST_P(AdmittedInOrder, an_ordered_key_goes_on_when_its_next_token_is_due) {
 
 TEST_P(AdmittedInOrder, a_limit_that_cannot_be_enforced_stops_only_its_own_group) {
     add_keys("a", "limited");
-    admin().set_limit({.queue = "limited", .per_key = true, .rate = Rate{1, 1h}});
+    admin().set_limit({.queue = "limited", .per_partition_key = true, .rate = Rate{1, 1h}});
     auto worker = broker();
     worker.subscribe(jobs({.fifo = true}), all_queues, record()).poll_interval(often);
     worker.start();
@@ -142,20 +142,20 @@ TEST_P(AdmittedInOrder, a_limit_that_cannot_be_enforced_stops_only_its_own_group
     EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "no partition key"));
 
     // The order of the group meets any concurrency.
-    admin().set_limit({.queue = "limited", .per_key = true, .concurrency = 1});
+    admin().set_limit({.queue = "limited", .per_partition_key = true, .concurrency = 1});
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
 TEST_P(AdmittedInOrder, a_fifo_queue_waits_for_the_rate_of_its_first_key) {
     add_keys("abac");
-    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h}});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h}});
     auto worker = broker();
     worker.subscribe(keyed().order(Ordering::queue_relaxed), "q", record())
         .workers(2)
         .poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually_left("3, 4", 2)) << recorder->troubles();
-    admin().remove_limit("q", true);
+    admin().delete_limit("q", true);
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
     EXPECT_EQ(started(), "1 2 3 4");
 }
@@ -192,7 +192,7 @@ TEST_P(AdmittedInOrder, the_jobs_of_a_paused_group_are_not_claimed) {
 
 TEST_P(Admitted, a_custom_claim_keeps_to_a_limit_per_key) {
     add_keys("aaaaabb");
-    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h, 2}});
     auto worker = broker();
     worker.subscribe(keyed(), "q", record())
         .order(Ordering::none)
@@ -305,7 +305,8 @@ TEST_P(FeatureRoundTrips, of_the_limits_of_a_queue) {
 }
 
 TEST_P(FeatureRoundTrips, of_limits_per_key) {
-    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 5, .rate = Rate{100, 1s}});
+    admin().set_limit(
+        {.queue = "q", .per_partition_key = true, .concurrency = 5, .rate = Rate{100, 1s}});
     EXPECT_LE(per_job("id % 1000", [](Subscription) {}), max_per_job);
     EXPECT_LE(per_job("id % 1000", [](Subscription s) { s.fair(); }), max_per_job);
 }

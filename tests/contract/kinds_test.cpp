@@ -189,7 +189,7 @@ TEST_P(JobKinds, are_optional_in_a_standard_table_of_an_older_version) {
     session().run("ALTER TABLE rowq_jobs DROP COLUMN kind");
     const auto standard = standard_table({.claim = strategy()});
     const Id id = Publisher<std::string>(worker, standard, "q").push("1");
-    EXPECT_TRUE(Admin(worker, standard).find(id));
+    EXPECT_TRUE(Admin(worker, standard).show(id));
     worker.subscribe(standard, "q", succeed).drain();
     worker.run();
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U);

@@ -120,7 +120,7 @@ TEST_P(Limited, a_saturated_key_does_not_block_other_keys) {
     session().run("CREATE INDEX jobs_by_key ON jobs(queue, account, priority, retry_after, id)");
     insert_range(session(), 1, 300);
     session().run("UPDATE jobs SET account = 'big', payload = 'big' WHERE id <= 290");
-    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 2});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 2});
     const auto handler = [&](const std::string& key) {
         running.enter(key);
         if (key == "big") gate.wait();
@@ -165,7 +165,7 @@ TEST_P(Limited, a_new_limit_releases_prefetched_jobs_and_counts_running_ones) {
     EXPECT_EQ(untouched(), 93);
     EXPECT_EQ(runs, 107);
 
-    EXPECT_TRUE(admin().remove_limit("q"));
+    EXPECT_TRUE(admin().delete_limit("q"));
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -197,7 +197,7 @@ TEST_P(LimitedLeases, empty_polls_use_no_tokens_and_a_drain_waits_for_limited_jo
 
 TEST_P(LimitedLeases, each_key_has_its_own_rate_and_its_row_expires) {
     for (int id = 1; id <= 9; ++id) add({.id = id, .account = std::to_string(id % 3)});
-    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h, 2}});
     {
         auto worker = broker();
         worker.subscribe(keyed_jobs(), "q", [](const std::string&) {}).workers(4);
@@ -225,8 +225,8 @@ TEST_P(LimitedLeases, a_declaration_keeps_a_later_change_until_its_values_change
     EXPECT_EQ(status().limit, lowered);
     EXPECT_TRUE(admin().declare_limit({.queue = "q", .concurrency = 20}));
     EXPECT_EQ(status().limit.concurrency, 20);
-    EXPECT_FALSE(admin().remove_limit("q", true));
-    EXPECT_TRUE(admin().remove_limit("q"));
+    EXPECT_FALSE(admin().delete_limit("q", true));
+    EXPECT_TRUE(admin().delete_limit("q"));
     EXPECT_TRUE(admin().limits().empty());
 }
 
@@ -279,7 +279,7 @@ TEST_P(LimitedOnSqlite, a_subscription_that_cannot_enforce_a_limit_claims_nothin
     auto worker = broker();
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     worker.start();
-    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 1});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 1});
     ASSERT_TRUE(
         eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
     add({.id = 1});
@@ -291,7 +291,7 @@ TEST_P(LimitedOnSqlite, a_subscription_that_cannot_enforce_a_limit_claims_nothin
     const auto error = start_error(late);
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
-    admin().remove_limit("q", true);
+    admin().delete_limit("q", true);
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
@@ -302,7 +302,7 @@ TEST_P(LimitedOnSqlite, running_jobs_keep_their_slots_when_another_limit_cannot_
     worker.subscribe(jobs(), "q", gated()).workers(2).lease(4s).poll_interval(often);
     worker.start();
     ASSERT_TRUE(eventually([&] { return running.now() == 1; }));
-    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 1});
+    admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 1});
     EXPECT_TRUE(
         eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
     const auto expiry = [&] {
@@ -315,8 +315,9 @@ TEST_P(LimitedOnSqlite, running_jobs_keep_their_slots_when_another_limit_cannot_
 
 // The first claim releases the suspect, and the isolated claim needs its token.
 TEST_P(LimitedOnSqlite, a_poison_suspect_runs_with_the_only_token) {
-    for (const bool per_key : {false, true}) {
-        admin().set_limit({.queue = "q", .per_key = per_key, .rate = Rate{1, 1h}});
+    for (const bool per_partition_key : {false, true}) {
+        admin().set_limit(
+            {.queue = "q", .per_partition_key = per_partition_key, .rate = Rate{1, 1h}});
         add({.id = 1, .attempt = 2, .account = "a"});
         session().run("UPDATE jobs SET locked_until = retry_after");
         auto worker = broker();
@@ -324,8 +325,8 @@ TEST_P(LimitedOnSqlite, a_poison_suspect_runs_with_the_only_token) {
             .max_attempts(3)
             .dead_letter("failed");
         worker.start();
-        ASSERT_TRUE(eventually([&] { return count() == 0; })) << per_key;
-        admin().remove_limit("q", per_key);
+        ASSERT_TRUE(eventually([&] { return count() == 0; })) << per_partition_key;
+        admin().delete_limit("q", per_partition_key);
     }
 }
 
@@ -382,7 +383,7 @@ TEST_P(LimitedOnSqlite, invalid_limits_are_refused) {
          {Limit{.queue = "q"}, Limit{.concurrency = 1}, Limit{.queue = "q", .concurrency = 0},
           Limit{.queue = "q", .rate = Rate{0, 1s}}, Limit{.queue = "q", .rate = Rate{1, 0s}},
           Limit{.queue = "q", .rate = Rate{1, 1s, 0}},
-          Limit{.queue = "q", .per_key = true, .concurrency = 1}}) {
+          Limit{.queue = "q", .per_partition_key = true, .concurrency = 1}}) {
         const auto error = error_of([&] { plain.set_limit(limit); });
         ASSERT_TRUE(error);
         EXPECT_EQ(error->code(), ErrorCode::invalid_config);

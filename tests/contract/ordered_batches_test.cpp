@@ -257,7 +257,8 @@ TEST_P(OrderedBatches, keep_the_rate_of_each_key) {
     add_keys("aaaaabb");
     auto worker = broker();
     migrate(worker, {.table = "jobs"});
-    Admin(worker, keyed()).set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 3}});
+    Admin(worker, keyed())
+        .set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h, 3}});
     subscribe(worker, handler());
     worker.start();
     ASSERT_TRUE(eventually_left(2));
@@ -277,7 +278,7 @@ TEST_P(OrderedBatches, run_the_jobs_behind_a_deleted_one_again) {
     worker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     auto console = broker();
-    static_cast<void>(Admin(console, keyed()).remove(Id{2}));
+    static_cast<void>(Admin(console, keyed()).delete_job(Id{2}));
     ASSERT_TRUE(eventually_left(0));
     EXPECT_EQ(seen(), "[1 2 3 4][3 4]");
 }

@@ -165,7 +165,7 @@ TEST_P(ReceivingLeases, a_received_job_is_renewed_and_can_time_out_or_be_cancell
     subscribe(jobs()).lease(1s).timeout(3s);
     worker->start();
     auto held = take(2);
-    EXPECT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin().delete_job(1, 0ms), CancelResult::requested);
     ASSERT_TRUE(eventually([&] { return held.at(0).delivery.cancelled(); }));
     held.at(0).delivery.settle_async(retry());
     ASSERT_TRUE(eventually([&] { return held.at(1).delivery.timed_out(); }));

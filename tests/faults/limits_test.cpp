@@ -89,7 +89,7 @@ TEST_P(LimitFaults, kills_never_exceed_a_concurrency_limit) {
 }
 
 TEST_P(LimitFaults, kills_never_exceed_a_concurrency_limit_per_key) {
-    set_limit({.queue = "q", .per_key = true, .concurrency = 2});
+    set_limit({.queue = "q", .per_partition_key = true, .concurrency = 2});
     stage_jobs(150);
     session().run("UPDATE jobs SET account = CAST(id % 2 AS char(20))");
     run_with_kills(150, {{"workers", "3"}, {"sleep_us", "30000"}, {"fair", "1"}});

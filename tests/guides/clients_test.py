@@ -20,7 +20,7 @@ class Clients:
             env={**os.environ, "DATABASE_URL": self.urls["publisher"]})
 
     def test_unique_jobs(self):
-        self.rowq("owner", "init", "--unique-keys")
+        self.rowq("owner", "init", "--with", "unique-keys")
         blocks = support.code_blocks("enqueue-jobs/other-languages.md", "sql")
         statement = blocks[2 if isinstance(self, support.Mysql) else 1]
         if isinstance(self, support.Server):
@@ -53,7 +53,7 @@ class Clients:
         self.assertNotEqual(again.returncode, 0)
         self.assertRegex(again.stderr, "(?i)duplicate|unique")
         welcome, tips = self.rowq_json("owner", "ls")  # the second run has left no job
-        self.assertEqual([welcome["state"], tips["state"]], ["due", "delayed"])
+        self.assertEqual([welcome["state"], tips["state"]], ["due", "scheduled"])
         enqueued = datetime.fromisoformat(tips["due_at"]) - timedelta(days=1)
         self.assertTrue(start <= enqueued <= end, tips)
 

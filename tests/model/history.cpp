@@ -192,7 +192,7 @@ private:
         std::int64_t started = 0, running = 0;
         for (const Run& other : history_.runs) {
             if (job_of(other).queue != job.queue || other.time.begin > start ||
-                (limit.per_key && job_of(other).key != job.key))
+                (limit.per_partition_key && job_of(other).key != job.key))
                 continue;
             ++started;
             if (had_claim(other) && other.time.end > start) ++running;

@@ -69,11 +69,12 @@ struct Scenario {
         has_faults = random.percent(35);
         keys = random.percent(70) ? 3 : 30;
         workers = 1 + static_cast<std::size_t>(random.below(3));
-        for (const bool per_key : {false, true}) {
-            Limit limit{.queue = queues[0], .per_key = per_key};
+        for (const bool per_partition_key : {false, true}) {
+            Limit limit{.queue = queues[0], .per_partition_key = per_partition_key};
             if (random.percent(25)) limit.concurrency = 1 + random.below(2);
             if (random.percent(20))
-                limit.rate = Rate{per_key ? 20 : 50, std::chrono::seconds(1), 1 + random.below(4)};
+                limit.rate =
+                    Rate{per_partition_key ? 20 : 50, std::chrono::seconds(1), 1 + random.below(4)};
             if (limit.concurrency || limit.rate) limits.push_back(limit);
         }
         routes_kinds = random.percent(70) && driver == Driver::handler;
@@ -115,7 +116,7 @@ struct Scenario {
             if (on) text.append(", ").append(name);
         }
         for (const auto& limit : limits) {
-            const char* const scope = limit.per_key ? " per key" : "";
+            const char* const scope = limit.per_partition_key ? " per key" : "";
             if (limit.concurrency) text += fmt::format(", {} at once{}", *limit.concurrency, scope);
             if (limit.rate) text += fmt::format(", {}{}", to_string(*limit.rate), scope);
         }

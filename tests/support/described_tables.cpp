@@ -284,7 +284,7 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
         {dialect, has_groups ? table : dead_letters, catalog},
         has_groups ? described.dead_letter : "",
         !has_groups};
-    add("redrive", sql::redrive_statements(moved, {}, view.t, {.has_destination = true}));
+    add("redrive", sql::redrive_statements(moved, {}, view.t, true));
     if (table.has(detail::Role::processed_at))
         add("purge", sql::delete_statements(view, {.state = JobState::done}, Timestamp{}));
     return named;

@@ -463,14 +463,17 @@ void ReasonList::add_pause() {
 
 void ReasonList::add_limit(const ReachedLimit& reached) {
     const Limit& limit = reached.limit;
-    const auto key = limit.per_key ? as_text(facts_.columns.partition_key).value_or("") : "";
-    const auto subject =
-        limit.per_key ? fmt::format("partition key {} of {}", key, queue_phrase()) : queue_phrase();
+    const auto key =
+        limit.per_partition_key ? as_text(facts_.columns.partition_key).value_or("") : "";
+    const auto subject = limit.per_partition_key
+                             ? fmt::format("partition key {} of {}", key, queue_phrase())
+                             : queue_phrase();
     const auto fix = [&](std::string_view option) {
         return fmt::format(
             "Wait, or raise the limit with {}.",
             command(fmt::format(
-                "limit{}{} {}", queue_option(), limit.per_key ? " --per-key" : "", option)));
+                "limit{}{} {}", queue_option(),
+                limit.per_partition_key ? " --per-partition-key" : "", option)));
     };
     if (limit.concurrency && reached.slots_in_use)
         reasons_.push_back(

@@ -34,7 +34,7 @@ std::string require_citus_ddl() {
         "BEGIN\n"
         "    IF NOT EXISTS ({}) THEN\n"
         "        RAISE 'a distributed table needs Citus: run CREATE EXTENSION citus and add the "
-        "data nodes, or leave --distributed out';\n"
+        "data nodes, or leave --with distributed out';\n"
         "    ELSIF NOT citus_is_coordinator() THEN\n"
         "        RAISE 'this server is a Citus data node: connect to the coordinator';\n"
         "    END IF;\n"

@@ -215,7 +215,7 @@ TEST_F(OnAllNodes, a_job_either_runs_or_is_deleted) {
         if (node == 0)
             Publisher<std::string>(brokers[0], jobs, "q").push(std::to_string(round));
         else
-            deleted += Admin(brokers[node], jobs).remove_all({.state = JobState::due});
+            deleted += Admin(brokers[node], jobs).delete_all({.state = JobState::due});
     });
     EXPECT_TRUE(eventually([&] { return count("processed_at IS NULL") == 0; }));
     const std::lock_guard lock(mutex);

@@ -42,15 +42,15 @@ INSERT INTO `jobs` (`payload`) VALUES (?1);
 INSERT INTO `jobs` (`payload`) VALUES (?1);
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, payload, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `payload`, `retry_after` FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
@@ -82,7 +82,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -96,17 +96,17 @@ INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN 1
-    ELSE 5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` >
+    ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, due time, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, created_at, payload, version
 SELECT `id`, `retry_after`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS
     rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
     `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
@@ -142,9 +142,9 @@ INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN 1
-    ELSE 5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` >
+    ?1 THEN 2 ELSE 8 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -157,7 +157,7 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
     `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
@@ -208,11 +208,11 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
     ?4, ?5);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN
-    `processed_at` IS NULL AND `retry_after` > ?1 THEN 1 WHEN `processed_at` IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1)
+    THEN 0 WHEN `processed_at` IS NULL AND `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1)
+    > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
@@ -220,7 +220,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, queue, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT
@@ -291,11 +291,11 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
     ?4, ?5);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN
-    `processed_at` IS NULL AND `retry_after` > ?1 THEN 1 WHEN `processed_at` IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1)
+    THEN 0 WHEN `processed_at` IS NULL AND `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1)
+    > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `priority`, `retry_after`,
@@ -303,14 +303,14 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
     true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <=
     ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN
     (?4...), true) FOR UPDATE SKIP LOCKED;
@@ -340,7 +340,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after, version
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -356,17 +356,17 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
     ?4, ?5);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN 1
-    ELSE 5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` >
+    ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
@@ -399,7 +399,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after, version
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -416,39 +416,39 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
     ?4, ?5);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN
-    `processed_at` IS NULL AND `retry_after` > ?1 THEN 1 WHEN `processed_at` IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1)
+    THEN 0 WHEN `processed_at` IS NULL AND `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1)
+    > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
 -- redrive: find: ?1 constant, ?2 now, ?3 limit
-SELECT `id` FROM `jobs` WHERE (false OR `queue` = ?1 AND (`processed_at` IS NULL AND `retry_after` >
-    ?2 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?2))) ORDER BY `id`
-    LIMIT ?3;
+SELECT `id` FROM `jobs` WHERE ((false OR `queue` = ?1 AND (`processed_at` IS NULL AND `retry_after`
+    > ?2 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?2)))) ORDER BY
+    `id` LIMIT ?3;
 
 -- redrive: find after a row: ?1 cursor id, ?2 constant, ?3 now, ?4 limit
-SELECT `id` FROM `jobs` WHERE `id` > ?1 AND (false OR `queue` = ?2 AND (`processed_at` IS NULL AND
+SELECT `id` FROM `jobs` WHERE `id` > ?1 AND ((false OR `queue` = ?2 AND (`processed_at` IS NULL AND
     `retry_after` > ?3 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <=
-    ?3))) ORDER BY `id` LIMIT ?4;
+    ?3)))) ORDER BY `id` LIMIT ?4;
 
 -- redrive: lock: ?1 id, ?2 constant, ?3 now
-SELECT `id`, NULL FROM `jobs` WHERE `id` = ?1 AND ((false OR `queue` = ?2 AND (`processed_at` IS
+SELECT `id`, NULL FROM `jobs` WHERE `id` = ?1 AND (((false OR `queue` = ?2 AND (`processed_at` IS
     NULL AND `retry_after` > ?3 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR
-    `retry_after` <= ?3)))) IS TRUE FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?3))))) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: ?1 now, ?2 id, ?3 constant
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = 1, `processed_at` = NULL WHERE `id` = ?2 AND
-    ((false OR `queue` = ?3 AND (`processed_at` IS NULL AND `retry_after` > ?1 OR `processed_at` IS
-    NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1)))) IS TRUE;
+    (((false OR `queue` = ?3 AND (`processed_at` IS NULL AND `retry_after` > ?1 OR `processed_at` IS
+    NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1))))) IS TRUE;
 
 -- redrive: move: ?1 destination, ?2 now, ?3 id, ?4 constant
 UPDATE `jobs` SET `queue` = ?1, `retry_after` = ?2, `attempt` = 1, `processed_at` = NULL WHERE `id`
-    = ?3 AND ((false OR `queue` = ?4 AND (`processed_at` IS NULL AND `retry_after` > ?2 OR
-    `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?2)))) IS TRUE;
+    = ?3 AND (((false OR `queue` = ?4 AND (`processed_at` IS NULL AND `retry_after` > ?2 OR
+    `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE;
 
 -- purge: find: ?1 constant, ?2 limit
 SELECT `id` FROM `jobs` WHERE `processed_at` IS NOT NULL AND COALESCE(`processed_at` <= ?1, false)
@@ -472,7 +472,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN
@@ -506,7 +506,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, retry_after, version
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
     NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -522,17 +522,17 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VA
     ?4, ?5);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT `queue` AS rowq_queue,
-    CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN 1
-    ELSE 5 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
+    rowq_queue, CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` >
+    ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
     `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
@@ -605,7 +605,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
@@ -647,7 +647,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, retry_after, version
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 
@@ -661,36 +661,36 @@ INSERT INTO `jobs` (`payload`) VALUES (?1);
 INSERT INTO `jobs` (`payload`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3, ?4);
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
-    WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN 1 ELSE 5
-    END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
+    CASE WHEN (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `retry_after` > ?1 THEN
+    CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state, `retry_after`
+    AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 
 -- redrive: find: ?1 now, ?2 limit
-SELECT `id` FROM `dead_letters` WHERE (false OR true AND (`retry_after` > ?1 OR (`retry_after` IS
-    NULL OR `retry_after` <= ?1))) ORDER BY `id` LIMIT ?2;
+SELECT `id` FROM `dead_letters` WHERE ((false OR true AND (`retry_after` > ?1 OR (`retry_after` IS
+    NULL OR `retry_after` <= ?1)))) ORDER BY `id` LIMIT ?2;
 
 -- redrive: find after a row: ?1 cursor id, ?2 now, ?3 limit
-SELECT `id` FROM `dead_letters` WHERE `id` > ?1 AND (false OR true AND (`retry_after` > ?2 OR
-    (`retry_after` IS NULL OR `retry_after` <= ?2))) ORDER BY `id` LIMIT ?3;
+SELECT `id` FROM `dead_letters` WHERE `id` > ?1 AND ((false OR true AND (`retry_after` > ?2 OR
+    (`retry_after` IS NULL OR `retry_after` <= ?2)))) ORDER BY `id` LIMIT ?3;
 
 -- redrive: lock: ?1 id, ?2 now
-SELECT `id`, NULL FROM `dead_letters` WHERE `id` = ?1 AND ((false OR true AND (`retry_after` > ?2 OR
-    (`retry_after` IS NULL OR `retry_after` <= ?2)))) IS TRUE FOR UPDATE SKIP LOCKED;
+SELECT `id`, NULL FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND (`retry_after` > ?2
+    OR (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: ?1 now, ?2 id
 INSERT INTO `jobs` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`, ?1,
     1, `locked_until`, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `dead_letters`
-    WHERE `id` = ?2 AND ((false OR true AND (`retry_after` > ?1 OR (`retry_after` IS NULL OR
-    `retry_after` <= ?1)))) IS TRUE;
+    WHERE `id` = ?2 AND (((false OR true AND (`retry_after` > ?1 OR (`retry_after` IS NULL OR
+    `retry_after` <= ?1))))) IS TRUE;
 
 -- redrive: change: ?1 id, ?2 now
-DELETE FROM `dead_letters` WHERE `id` = ?1 AND ((false OR true AND (`retry_after` > ?2 OR
-    (`retry_after` IS NULL OR `retry_after` <= ?2)))) IS TRUE;
+DELETE FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND (`retry_after` > ?2 OR
+    (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
@@ -749,8 +749,8 @@ INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
 INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`id`);

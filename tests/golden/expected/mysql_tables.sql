@@ -2,6 +2,7 @@
 CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
+    kind varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
@@ -18,6 +19,7 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
 CREATE TABLE IF NOT EXISTS `app`.`jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
+    kind varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
@@ -33,6 +35,7 @@ CREATE TABLE IF NOT EXISTS `app`.`jobs` (
 CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
+    kind varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,

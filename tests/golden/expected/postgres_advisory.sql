@@ -1,6 +1,6 @@
 ---- advisory_bare
 
--- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, payload
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, priority, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
@@ -17,7 +17,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     ALL(CAST($4 AS bigint[]))), c0, c1 FROM (SELECT set_config('synchronous_commit', 'off', true))
     AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload
+-- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, priority, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
@@ -83,15 +83,15 @@ INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, priority, id, attempt, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
@@ -110,7 +110,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
     LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, priority, id, attempt, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
@@ -129,7 +129,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, priority, id, attempt, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
@@ -175,7 +175,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id"
     <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4;
 
@@ -192,17 +192,17 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
 
 ---- advisory_undated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, priority, id, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
@@ -224,7 +224,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, priority, id, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
@@ -272,7 +272,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4) AS rowq_first UNION ALL
     SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS
@@ -292,9 +292,9 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN 2 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -302,7 +302,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -333,7 +333,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
@@ -354,7 +354,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
     true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -412,7 +412,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -440,39 +440,39 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN
-    "processed_at" IS NULL AND "retry_after" > $1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)
+    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1)
+    > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
 -- redrive: find: $1 constant, $2 now, $3 limit
-SELECT "id" FROM "jobs" WHERE (false OR "queue" = $1 AND ("processed_at" IS NULL AND "retry_after" >
-    $2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2))) ORDER BY "id"
-    LIMIT $3;
+SELECT "id" FROM "jobs" WHERE ((false OR "queue" = $1 AND ("processed_at" IS NULL AND "retry_after"
+    > $2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2)))) ORDER BY
+    "id" LIMIT $3;
 
 -- redrive: find after a row: $1 cursor id, $2 constant, $3 now, $4 limit
-SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("processed_at" IS NULL AND
+SELECT "id" FROM "jobs" WHERE "id" > $1 AND ((false OR "queue" = $2 AND ("processed_at" IS NULL AND
     "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
-    $3))) ORDER BY "id" LIMIT $4;
+    $3)))) ORDER BY "id" LIMIT $4;
 
 -- redrive: lock: $1 ids, $2 constant, $3 now
-SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
+SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND (((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
+    "retry_after" <= $3))))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL WHERE "id" = ANY($2) AND
-    ((false OR "queue" = $3 AND ("processed_at" IS NULL AND "retry_after" > $1 OR "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)))) IS TRUE;
+    (((false OR "queue" = $3 AND ("processed_at" IS NULL AND "retry_after" > $1 OR "processed_at" IS
+    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: move: $1 destination, $2 now, $3 ids, $4 constant
 UPDATE "jobs" SET "queue" = $1, "retry_after" = $2, "attempt" = 1, "processed_at" = NULL WHERE "id"
-    = ANY($3) AND ((false OR "queue" = $4 AND ("processed_at" IS NULL AND "retry_after" > $2 OR
-    "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE;
+    = ANY($3) AND (((false OR "queue" = $4 AND ("processed_at" IS NULL AND "retry_after" > $2 OR
+    "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- purge: find: $1 constant, $2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= $1, false)
@@ -496,7 +496,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, priority, id, attempt, created_at, bucket, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -529,7 +529,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, priority, id, attempt, created_at, bucket, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -603,17 +603,17 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
 
 ---- advisory_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -642,7 +642,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
@@ -662,7 +662,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
     true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, priority, id, attempt, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -735,7 +735,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -761,43 +761,43 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES ($1,
     RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
-    WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1 ELSE 5
-    END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN
+    CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state, "retry_after"
+    AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 
 -- redrive: find: $1 now, $2 limit
-SELECT "id" FROM "dead_letters" WHERE (false OR true AND ("retry_after" > $1 OR ("retry_after" IS
-    NULL OR "retry_after" <= $1))) ORDER BY "id" LIMIT $2;
+SELECT "id" FROM "dead_letters" WHERE ((false OR true AND ("retry_after" > $1 OR ("retry_after" IS
+    NULL OR "retry_after" <= $1)))) ORDER BY "id" LIMIT $2;
 
 -- redrive: find after a row: $1 cursor id, $2 now, $3 limit
-SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND (false OR true AND ("retry_after" > $2 OR
-    ("retry_after" IS NULL OR "retry_after" <= $2))) ORDER BY "id" LIMIT $3;
+SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND ((false OR true AND ("retry_after" > $2 OR
+    ("retry_after" IS NULL OR "retry_after" <= $2)))) ORDER BY "id" LIMIT $3;
 
 -- redrive: lock: $1 ids, $2 now
-SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND ("retry_after" >
-    $2 OR ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE FOR UPDATE SKIP LOCKED;
+SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND ("retry_after" >
+    $2 OR ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id",
     "queue", "priority", $1, 1, "locked_until", "processed_at", "account", "cents", "headers",
-    "payload" FROM "dead_letters" WHERE "id" = ANY($2) AND ((false OR true AND ("retry_after" > $1
-    OR ("retry_after" IS NULL OR "retry_after" <= $1)))) IS TRUE;
+    "payload" FROM "dead_letters" WHERE "id" = ANY($2) AND (((false OR true AND ("retry_after" > $1
+    OR ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: change: $1 ids, $2 now
-DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND ("retry_after" > $2 OR
-    ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE;
+DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND ("retry_after" > $2 OR
+    ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
 
 ---- advisory_rows
 
--- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, priority, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
@@ -816,7 +816,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
     LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, priority, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
@@ -835,7 +835,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS
     rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, priority, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
@@ -911,8 +911,8 @@ INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

@@ -110,8 +110,8 @@ INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 2 ELSE 5
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 4 ELSE 8
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -119,17 +119,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, created_at, payload, version, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
@@ -142,7 +142,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
     SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, created_at, payload, version, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
@@ -214,7 +214,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5;
@@ -229,18 +229,19 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN 1 WHEN "locked_until" > $1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
+    NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
+    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
 
 ---- lease_undated
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT *
@@ -248,7 +249,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "re
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
     "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
@@ -261,7 +262,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -274,7 +275,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
     rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, created_at, payload, version
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -349,7 +350,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after"
@@ -367,10 +368,10 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN 1 WHEN "locked_until" > $1 THEN 2 ELSE 5 END AS rowq_state,
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
+    NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
+    "retry_after" > $1 THEN 2 WHEN "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state,
     "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -387,7 +388,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -475,13 +476,13 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > $1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -494,7 +495,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, created_at, headers, queue, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -621,13 +622,13 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > $1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -635,7 +636,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -658,7 +659,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, retry_after, version
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
@@ -668,7 +669,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -701,7 +702,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
@@ -789,7 +790,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -823,48 +824,48 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > $1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
 -- redrive: find: $1 constant, $2 now, $3 limit
-SELECT "id" FROM "jobs" WHERE (false OR "queue" = $1 AND ("processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $2) AND "retry_after" > $2 OR "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND ("retry_after" IS NULL OR "retry_after" <=
-    $2))) ORDER BY "id" LIMIT $3;
+SELECT "id" FROM "jobs" WHERE ((false OR "queue" = $1 AND ("processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND "retry_after" > $2 OR "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND ("retry_after" IS NULL OR
+    "retry_after" <= $2)))) ORDER BY "id" LIMIT $3;
 
 -- redrive: find after a row: $1 cursor id, $2 constant, $3 now, $4 limit
-SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("processed_at" IS NULL AND
+SELECT "id" FROM "jobs" WHERE "id" > $1 AND ((false OR "queue" = $2 AND ("processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND "retry_after" > $3 OR "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND ("retry_after" IS NULL OR
-    "retry_after" <= $3))) ORDER BY "id" LIMIT $4;
+    "retry_after" <= $3)))) ORDER BY "id" LIMIT $4;
 
 -- redrive: lock: $1 ids, $2 constant, $3 now
-SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
+SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND (((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND "retry_after" > $3 OR
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND ("retry_after"
-    IS NULL OR "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
+    IS NULL OR "retry_after" <= $3))))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL
-    WHERE "id" = ANY($2) AND ((false OR "queue" = $3 AND ("processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 OR "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <=
-    $1)))) IS TRUE;
+    WHERE "id" = ANY($2) AND (((false OR "queue" = $3 AND ("processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 OR "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
+    "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: move: $1 destination, $2 now, $3 ids, $4 constant
 UPDATE "jobs" SET "queue" = $1, "retry_after" = $2, "attempt" = 1, "processed_at" = NULL,
-    "locked_until" = NULL WHERE "id" = ANY($3) AND ((false OR "queue" = $4 AND ("processed_at" IS
+    "locked_until" = NULL WHERE "id" = ANY($3) AND (((false OR "queue" = $4 AND ("processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND "retry_after" > $2 OR
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND ("retry_after"
-    IS NULL OR "retry_after" <= $2)))) IS TRUE;
+    IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- purge: find: $1 constant, $2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= $1, false)
@@ -888,7 +889,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -905,7 +906,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
     UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, created_at, bucket, payload, retry_after, version, due time
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -1000,11 +1001,12 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN 1 WHEN "locked_until" > $1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
+    NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
+    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -1020,7 +1022,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, created_at, bucket, payload, retry_after, version
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1161,7 +1163,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1175,13 +1177,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after, version
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
     UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1204,7 +1206,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
@@ -1293,7 +1295,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1317,43 +1319,44 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES ($1,
     RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
-    WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
+    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
     "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN 1 WHEN "locked_until" > $1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 
 -- redrive: find: $1 now, $2 limit
-SELECT "id" FROM "dead_letters" WHERE (false OR true AND (("locked_until" IS NULL OR "locked_until"
+SELECT "id" FROM "dead_letters" WHERE ((false OR true AND (("locked_until" IS NULL OR "locked_until"
     <= $1) AND "retry_after" > $1 OR ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    ("retry_after" IS NULL OR "retry_after" <= $1))) ORDER BY "id" LIMIT $2;
+    ("retry_after" IS NULL OR "retry_after" <= $1)))) ORDER BY "id" LIMIT $2;
 
 -- redrive: find after a row: $1 cursor id, $2 now, $3 limit
-SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND (false OR true AND (("locked_until" IS NULL OR
+SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND ((false OR true AND (("locked_until" IS NULL OR
     "locked_until" <= $2) AND "retry_after" > $2 OR ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND ("retry_after" IS NULL OR "retry_after" <= $2))) ORDER BY "id" LIMIT $3;
+    AND ("retry_after" IS NULL OR "retry_after" <= $2)))) ORDER BY "id" LIMIT $3;
 
 -- redrive: lock: $1 ids, $2 now
-SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND (("locked_until"
+SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND (("locked_until"
     IS NULL OR "locked_until" <= $2) AND "retry_after" > $2 OR ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE FOR UPDATE
+    "locked_until" <= $2) AND ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE FOR UPDATE
     SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id",
     "queue", "priority", $1, 1, NULL, "processed_at", "account", "cents", "headers", "payload" FROM
-    "dead_letters" WHERE "id" = ANY($2) AND ((false OR true AND (("locked_until" IS NULL OR
+    "dead_letters" WHERE "id" = ANY($2) AND (((false OR true AND (("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 OR ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND ("retry_after" IS NULL OR "retry_after" <= $1)))) IS TRUE;
+    AND ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: change: $1 ids, $2 now
-DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND (("locked_until" IS NULL OR
+DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND (("locked_until" IS NULL OR
     "locked_until" <= $2) AND "retry_after" > $2 OR ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE;
+    AND ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
@@ -1368,7 +1371,7 @@ SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) A
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
@@ -1380,7 +1383,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
     "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, due time
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
     IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR
@@ -1480,8 +1483,8 @@ INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 2 ELSE 5
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 4 ELSE 8
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1591,9 +1594,9 @@ INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNI
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNING "The ""Id""";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT "select" AS rowq_queue, CASE WHEN
-    ("lease end" IS NULL OR "lease end" <= $1) THEN 0 WHEN "lease end" > $1 THEN 2 ELSE 5 END AS
-    rowq_state FROM "main"."Two ""Words""") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT "select" AS rowq_queue, CASE
+    WHEN ("lease end" IS NULL OR "lease end" <= $1) THEN 0 WHEN "lease end" > $1 THEN 4 ELSE 8 END
+    AS rowq_state FROM "main"."Two ""Words""") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "Two ""Words""_claim" ON "main"."Two ""Words""" ("select", "The ""Id""");

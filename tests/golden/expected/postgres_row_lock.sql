@@ -53,20 +53,20 @@ INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, payload, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, created_at, payload, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
     ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED;
@@ -98,7 +98,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id"
     <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4;
 
@@ -112,17 +112,17 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
 
 ---- row_lock_undated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, created_at, payload, version
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT
     $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
@@ -130,7 +130,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP
     LOCKED) AS rowq_second LIMIT $4;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, created_at, payload, version
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
     ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -164,7 +164,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4) AS rowq_first UNION ALL
     SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS
@@ -181,9 +181,9 @@ INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN 2 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -195,7 +195,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 now, $2 queue, $3 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 queue, $3 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM
     "jobs" WHERE "queue" = $2 AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND
@@ -243,11 +243,11 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN
-    "processed_at" IS NULL AND "retry_after" > $1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)
+    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1)
+    > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -255,7 +255,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: $1 now, $2 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids -> id, attempt, created_at, headers, queue, payload, retry_after, version
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "headers", "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE
@@ -339,11 +339,11 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN
-    "processed_at" IS NULL AND "retry_after" > $1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)
+    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1)
+    > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -351,7 +351,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, headers, payload, priority, retry_after, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -366,13 +366,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CAST(ctid AS text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after, version
+-- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
     CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
@@ -400,7 +400,7 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
     WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
--- inspecting a row: $1 id -> id, version
+-- inspecting a row: $1 id -> id, crashed attempt
 SELECT "id", set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1;
 
 -- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
@@ -409,7 +409,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -433,17 +433,17 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
 
 ---- row_lock_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, headers, payload, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -459,7 +459,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
     "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
@@ -492,7 +492,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -517,39 +517,39 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN
-    "processed_at" IS NULL AND "retry_after" > $1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
-    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)
+    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1)
+    > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
 -- redrive: find: $1 constant, $2 now, $3 limit
-SELECT "id" FROM "jobs" WHERE (false OR "queue" = $1 AND ("processed_at" IS NULL AND "retry_after" >
-    $2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2))) ORDER BY "id"
-    LIMIT $3;
+SELECT "id" FROM "jobs" WHERE ((false OR "queue" = $1 AND ("processed_at" IS NULL AND "retry_after"
+    > $2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2)))) ORDER BY
+    "id" LIMIT $3;
 
 -- redrive: find after a row: $1 cursor id, $2 constant, $3 now, $4 limit
-SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("processed_at" IS NULL AND
+SELECT "id" FROM "jobs" WHERE "id" > $1 AND ((false OR "queue" = $2 AND ("processed_at" IS NULL AND
     "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
-    $3))) ORDER BY "id" LIMIT $4;
+    $3)))) ORDER BY "id" LIMIT $4;
 
 -- redrive: lock: $1 ids, $2 constant, $3 now
-SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
+SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND (((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
+    "retry_after" <= $3))))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL WHERE "id" = ANY($2) AND
-    ((false OR "queue" = $3 AND ("processed_at" IS NULL AND "retry_after" > $1 OR "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1)))) IS TRUE;
+    (((false OR "queue" = $3 AND ("processed_at" IS NULL AND "retry_after" > $1 OR "processed_at" IS
+    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: move: $1 destination, $2 now, $3 ids, $4 constant
 UPDATE "jobs" SET "queue" = $1, "retry_after" = $2, "attempt" = 1, "processed_at" = NULL WHERE "id"
-    = ANY($3) AND ((false OR "queue" = $4 AND ("processed_at" IS NULL AND "retry_after" > $2 OR
-    "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE;
+    = ANY($3) AND (((false OR "queue" = $4 AND ("processed_at" IS NULL AND "retry_after" > $2 OR
+    "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- purge: find: $1 constant, $2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= $1, false)
@@ -573,7 +573,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -628,17 +628,17 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
     $4, $5) RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" >
+    $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
+    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
 
 ---- row_lock_ordered
 
--- claim: $1 now, $2 subscription queue, $3 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 now, $2 subscription queue, $3 excluded ids -> id, attempt, created_at, bucket, payload, retry_after, version
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "account", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
@@ -724,7 +724,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, created_at, headers, payload, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -738,7 +738,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
     COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
@@ -788,7 +788,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -811,36 +811,36 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES ($1,
     RETURNING "id";
 
 -- stats: $1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
-    WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN 1 ELSE 5
-    END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
-    rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "retry_after" > $1 THEN
+    CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state, "retry_after"
+    AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 
 -- redrive: find: $1 now, $2 limit
-SELECT "id" FROM "dead_letters" WHERE (false OR true AND ("retry_after" > $1 OR ("retry_after" IS
-    NULL OR "retry_after" <= $1))) ORDER BY "id" LIMIT $2;
+SELECT "id" FROM "dead_letters" WHERE ((false OR true AND ("retry_after" > $1 OR ("retry_after" IS
+    NULL OR "retry_after" <= $1)))) ORDER BY "id" LIMIT $2;
 
 -- redrive: find after a row: $1 cursor id, $2 now, $3 limit
-SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND (false OR true AND ("retry_after" > $2 OR
-    ("retry_after" IS NULL OR "retry_after" <= $2))) ORDER BY "id" LIMIT $3;
+SELECT "id" FROM "dead_letters" WHERE "id" > $1 AND ((false OR true AND ("retry_after" > $2 OR
+    ("retry_after" IS NULL OR "retry_after" <= $2)))) ORDER BY "id" LIMIT $3;
 
 -- redrive: lock: $1 ids, $2 now
-SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND ("retry_after" >
-    $2 OR ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE FOR UPDATE SKIP LOCKED;
+SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND ("retry_after" >
+    $2 OR ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id",
     "queue", "priority", $1, 1, "locked_until", "processed_at", "account", "cents", "headers",
-    "payload" FROM "dead_letters" WHERE "id" = ANY($2) AND ((false OR true AND ("retry_after" > $1
-    OR ("retry_after" IS NULL OR "retry_after" <= $1)))) IS TRUE;
+    "payload" FROM "dead_letters" WHERE "id" = ANY($2) AND (((false OR true AND ("retry_after" > $1
+    OR ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
 
 -- redrive: change: $1 ids, $2 now
-DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND ((false OR true AND ("retry_after" > $2 OR
-    ("retry_after" IS NULL OR "retry_after" <= $2)))) IS TRUE;
+DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND ("retry_after" > $2 OR
+    ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
@@ -909,8 +909,8 @@ INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 
 -- stats
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
-    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

@@ -66,8 +66,8 @@ INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 0 WHEN "locked_until" > ?1 THEN 2 ELSE 5
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 0 WHEN "locked_until" > ?1 THEN 4 ELSE 8
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -75,14 +75,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, payload, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, created_at, payload, version, due time
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "queue" = ?1 AND
     "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
     LIMIT ?5;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, payload, retry_after, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, created_at, payload, version, due time
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE
     WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
@@ -145,18 +145,19 @@ INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    "retry_after" > ?1 THEN 1 WHEN "locked_until" > ?1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
+    NULL OR "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    "retry_after" > ?1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > ?1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, due time, payload, retry_after
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, created_at, payload, version
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1
     AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
@@ -165,7 +166,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER
     BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, due time, payload, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, created_at, payload, version
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
     (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
@@ -221,10 +222,10 @@ INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    "retry_after" > ?1 THEN 1 WHEN "locked_until" > ?1 THEN 2 ELSE 5 END AS rowq_state,
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
+    NULL OR "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    "retry_after" > ?1 THEN 2 WHEN "locked_until" > ?1 THEN 4 ELSE 8 END AS rowq_state,
     "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -232,7 +233,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM
     "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND
@@ -298,13 +299,13 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > ?1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > ?1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -312,7 +313,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, created_at, headers, queue, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload", "priority",
     "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE
     (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
@@ -411,13 +412,13 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > ?1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > ?1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -425,14 +426,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, created_at, headers, payload, retry_after, version, due time
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
     "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, created_at, headers, payload, retry_after, version, due time
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at"
@@ -445,7 +446,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "p
     "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 queue -> priority
+-- claim: ?1 cursor priority, ?2 queue -> retry_after
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
@@ -501,48 +502,48 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 WHEN
-    "processed_at" IS NULL AND "locked_until" > ?1 THEN 2 WHEN "processed_at" IS NOT NULL THEN 3
-    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN CASE WHEN
+    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > ?1
+    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
 -- redrive: find: ?1 constant, ?2 now, ?3 limit
-SELECT "id" FROM "jobs" WHERE (false OR "queue" = ?1 AND ("processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR "retry_after" <=
-    ?2))) ORDER BY "id" LIMIT ?3;
+SELECT "id" FROM "jobs" WHERE ((false OR "queue" = ?1 AND ("processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR
+    "retry_after" <= ?2)))) ORDER BY "id" LIMIT ?3;
 
 -- redrive: find after a row: ?1 cursor id, ?2 constant, ?3 now, ?4 limit
-SELECT "id" FROM "jobs" WHERE "id" > ?1 AND (false OR "queue" = ?2 AND ("processed_at" IS NULL AND
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND ((false OR "queue" = ?2 AND ("processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?3) AND "retry_after" > ?3 OR "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND ("retry_after" IS NULL OR
-    "retry_after" <= ?3))) ORDER BY "id" LIMIT ?4;
+    "retry_after" <= ?3)))) ORDER BY "id" LIMIT ?4;
 
 -- redrive: lock: ?1 ids, ?2 constant, ?3 now
-SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR "queue"
-    = ?2 AND ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
-    "retry_after" > ?3 OR "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?3) AND ("retry_after" IS NULL OR "retry_after" <= ?3)))) IS TRUE;
+SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false OR
+    "queue" = ?2 AND ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3)
+    AND "retry_after" > ?3 OR "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?3) AND ("retry_after" IS NULL OR "retry_after" <= ?3))))) IS TRUE;
 
 -- redrive: change: ?1 now, ?2 ids, ?3 constant
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL
-    WHERE "id" IN (SELECT value FROM json_each(?2)) AND ((false OR "queue" = ?3 AND ("processed_at"
+    WHERE "id" IN (SELECT value FROM json_each(?2)) AND (((false OR "queue" = ?3 AND ("processed_at"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 OR
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
-    IS NULL OR "retry_after" <= ?1)))) IS TRUE;
+    IS NULL OR "retry_after" <= ?1))))) IS TRUE;
 
 -- redrive: move: ?1 destination, ?2 now, ?3 ids, ?4 constant
 UPDATE "jobs" SET "queue" = ?1, "retry_after" = ?2, "attempt" = 1, "processed_at" = NULL,
-    "locked_until" = NULL WHERE "id" IN (SELECT value FROM json_each(?3)) AND ((false OR "queue" =
+    "locked_until" = NULL WHERE "id" IN (SELECT value FROM json_each(?3)) AND (((false OR "queue" =
     ?4 AND ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
     "retry_after" > ?2 OR "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?2) AND ("retry_after" IS NULL OR "retry_after" <= ?2)))) IS TRUE;
+    ?2) AND ("retry_after" IS NULL OR "retry_after" <= ?2))))) IS TRUE;
 
 -- purge: find: ?1 constant, ?2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= ?1, false)
@@ -566,7 +567,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, created_at, bucket, payload, retry_after, version, due time
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
@@ -574,7 +575,7 @@ SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "pa
     "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, created_at, bucket, payload, retry_after, version, due time
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
@@ -589,7 +590,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account
     "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?7)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
--- claim: ?1 cursor priority, ?2 queue -> priority
+-- claim: ?1 cursor priority, ?2 queue -> retry_after
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
@@ -645,18 +646,19 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
-    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    "retry_after" > ?1 THEN 1 WHEN "locked_until" > ?1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
+    rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
+    NULL OR "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    "retry_after" > ?1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > ?1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, created_at, bucket, payload, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM
     "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "priority" > rowq_first."priority" AND
@@ -756,14 +758,14 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, created_at, headers, payload, retry_after, version, due time
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3)
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, created_at, headers, payload, retry_after, version, due time
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR
@@ -775,7 +777,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "p
     <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER
     BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority -> priority
+-- claim: ?1 cursor priority -> retry_after
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
@@ -841,56 +843,57 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES (?1,
     RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
-    WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
+    CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR
     "retry_after" <= ?1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    "retry_after" > ?1 THEN 1 WHEN "locked_until" > ?1 THEN 2 ELSE 5 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > ?1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
+    "locked_until" > ?1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
+    rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 
 -- redrive: find: ?1 now, ?2 limit
-SELECT "id" FROM "dead_letters" WHERE (false OR true AND (("locked_until" IS NULL OR "locked_until"
+SELECT "id" FROM "dead_letters" WHERE ((false OR true AND (("locked_until" IS NULL OR "locked_until"
     <= ?1) AND "retry_after" > ?1 OR ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1))) ORDER BY "id" LIMIT ?2;
+    ("retry_after" IS NULL OR "retry_after" <= ?1)))) ORDER BY "id" LIMIT ?2;
 
 -- redrive: find after a row: ?1 cursor id, ?2 now, ?3 limit
-SELECT "id" FROM "dead_letters" WHERE "id" > ?1 AND (false OR true AND (("locked_until" IS NULL OR
+SELECT "id" FROM "dead_letters" WHERE "id" > ?1 AND ((false OR true AND (("locked_until" IS NULL OR
     "locked_until" <= ?2) AND "retry_after" > ?2 OR ("locked_until" IS NULL OR "locked_until" <= ?2)
-    AND ("retry_after" IS NULL OR "retry_after" <= ?2))) ORDER BY "id" LIMIT ?3;
+    AND ("retry_after" IS NULL OR "retry_after" <= ?2)))) ORDER BY "id" LIMIT ?3;
 
 -- redrive: lock: ?1 ids, ?2 now
-SELECT "id", NULL FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR
-    true AND (("locked_until" IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR
+SELECT "id", NULL FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false
+    OR true AND (("locked_until" IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR
     ("locked_until" IS NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR "retry_after" <=
-    ?2)))) IS TRUE;
+    ?2))))) IS TRUE;
 
 -- redrive: change: ?1 now, ?2 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority", ?1,
     1, NULL, "processed_at", "account", "cents", "headers", "payload" FROM "dead_letters" WHERE "id"
-    IN (SELECT value FROM json_each(?2)) AND ((false OR true AND (("locked_until" IS NULL OR
+    IN (SELECT value FROM json_each(?2)) AND (((false OR true AND (("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 OR ("locked_until" IS NULL OR "locked_until" <= ?1)
-    AND ("retry_after" IS NULL OR "retry_after" <= ?1)))) IS TRUE;
+    AND ("retry_after" IS NULL OR "retry_after" <= ?1))))) IS TRUE;
 
 -- redrive: change: ?1 ids, ?2 now
-DELETE FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR true AND
+DELETE FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false OR true AND
     (("locked_until" IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR ("locked_until" IS
-    NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR "retry_after" <= ?2)))) IS TRUE;
+    NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR "retry_after" <= ?2))))) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, due time
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN COALESCE("attempt", 1) END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <=
     ?1) AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
     "id" LIMIT ?3;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, due time
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR
     "locked_until" <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
@@ -958,8 +961,8 @@ INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 0 WHEN "locked_until" > ?1 THEN 2 ELSE 5
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
+    ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 0 WHEN "locked_until" > ?1 THEN 4 ELSE 8
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1032,9 +1035,9 @@ INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNI
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNING "The ""Id""";
 
 -- stats: ?1 now
-SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT "select" AS rowq_queue, CASE WHEN
-    ("lease end" IS NULL OR "lease end" <= ?1) THEN 0 WHEN "lease end" > ?1 THEN 2 ELSE 5 END AS
-    rowq_state FROM "main"."Two ""Words""") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT "select" AS rowq_queue, CASE
+    WHEN ("lease end" IS NULL OR "lease end" <= ?1) THEN 0 WHEN "lease end" > ?1 THEN 4 ELSE 8 END
+    AS rowq_state FROM "main"."Two ""Words""") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "main"."Two ""Words""_claim" ON "Two ""Words""" ("select", "The ""Id""");

@@ -2,6 +2,7 @@
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
+    kind TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
@@ -25,6 +26,7 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
+    kind TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
@@ -46,6 +48,7 @@ CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "fa
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
+    kind TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,

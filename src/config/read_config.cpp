@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 namespace rowq::detail::config { namespace {
 
@@ -446,9 +448,8 @@ std::string folder_of(const std::string& file) {
 }
 
 Config read_document(
-    const std::string& file, const std::string& folder,
-    const std::function<toml::table()>& parse) try {
-    return Reader(file, folder).read(parse());
+    const std::string& file, const std::string& folder, std::string_view text) try {
+    return Reader(file, folder).read(toml::parse(text));
 } catch (const toml::parse_error& error) {
     throw Error(
         ErrorCode::invalid_config,
@@ -459,13 +460,18 @@ Config read_document(
 
 namespace rowq {
 
+// toml::parse_file() seeks, so it cannot read a pipe.
 Config read_config(const std::string& file) {
-    return detail::config::read_document(
-        file, detail::config::folder_of(file), [&] { return toml::parse_file(file); });
+    const std::ifstream input(file, std::ios::binary);
+    if (std::error_code error; !input || std::filesystem::is_directory(file, error))
+        throw Error(ErrorCode::invalid_config, file + ": the file is missing or cannot be read");
+    std::ostringstream text;
+    text << input.rdbuf();
+    return detail::config::read_document(file, detail::config::folder_of(file), text.view());
 }
 
 Config parse_config(std::string_view text, const std::string& name) {
-    return detail::config::read_document(name, "", [&] { return toml::parse(text); });
+    return detail::config::read_document(name, "", text);
 }
 
 } // namespace rowq

@@ -29,7 +29,7 @@ class Packaging(unittest.TestCase):
         for line, expected in {
             "wor": "work workers",
             "--table work sch": "schedule",
-            "schedule r": "rm resume run",
+            "schedule r": "resume run",
             "schedule add --ev": "--every",
             "work --js": "--json",
             "init --claim ": "lease row-lock advisory",

@@ -3,7 +3,6 @@
 #include "global_options.hpp"
 #include "http/server.hpp"
 #include "post/header_fields.hpp"
-#include "post/options.hpp"
 #include "post/response_rules.hpp"
 #include "post/signing.hpp"
 #include "support/gate.hpp"

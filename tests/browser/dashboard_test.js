@@ -16,10 +16,17 @@ rowq(['push', '--queue', markup, '--kind', markup, markup]);
 for (const queue of ['mail', markup]) {
     rowq(['work', '--queue', queue, '--drain', '--max-attempts', '1', '--exec', 'cat >&2; exit 1']);
 }
-rowq(['push', '--queue', 'reports', '{"account": 9007199254740993, "pages": [1, 2], "x": {}}']);
+rowq(['push', '--queue', 'reports', '--kind', 'report',
+    '{"account": 9007199254740993, "pages": [1, 2], "x": {}}']);
 rowq(['push', '--queue', 'later', '--delay', '1h', '--lines'],
     Array.from({ length: 30 }, (_, index) => `reminder ${index}\n`).join(''));
-startRowq(['work', '--queue', 'reports', '--workers', '2', '--grace', '0s', '--exec', 'sleep 600']);
+startRowq(['work', '--grace', '0s', '--config', writeFile('reports.toml', `
+    [[subscription]]
+    queue = "reports"
+    workers = 2
+    [[subscription.kind]]
+    name = "report"
+    exec = "sleep 600"`)]);
 
 const browser = await startBrowser();
 const page = await openPage(browser, { username: 'anyone', password: token });
@@ -147,6 +154,7 @@ const scenarios = {
         await link('welcome').waitFor();
         await audit(page, 'kinds');
         await link('receipt').click();
+        await heading('Jobs');
         await page.locator('.tabs a', { hasText: 'Retrying' }).click();
         await see('1 job on this page');
         await page.getByRole('combobox', { name: 'Kind' }).selectOption('welcome');

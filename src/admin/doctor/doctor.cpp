@@ -38,6 +38,15 @@ constexpr std::array checks{
     Check{"schedules", check_schedules, as_worker},
     Check{"fifo_groups", check_fifo_groups, as_worker}};
 
+Finding unreachable_database(const Error& error) {
+    return {
+        "unreachable",
+        Severity::error,
+        "the database cannot be used, so no other check has run",
+        {{"error", reason_of(error)}},
+        "check the connection URL, the password and that the database is running"};
+}
+
 bool connects(Examination& exam) try {
     static_cast<void>(exam.database().server());
     // server() does not connect again after the first time.
@@ -51,15 +60,6 @@ bool connects(Examination& exam) try {
 }
 
 } // namespace
-
-Finding unreachable_database(const Error& error) {
-    return {
-        "unreachable",
-        Severity::error,
-        "the database cannot be used, so no other check has run",
-        {{"error", reason_of(error)}},
-        "check the connection URL, the password and that the database is running"};
-}
 
 DoctorReport doctor(const Source& source, const DoctorOptions& options) {
     Examination exam(source, options);

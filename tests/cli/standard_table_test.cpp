@@ -68,7 +68,7 @@ TEST_P(StandardTable, has_the_variants_of_init) {
     const std::vector<Variant> variants{
         {"--claim row-lock --order queue",
          {.name = "ordered", .claim = ClaimStrategy::row_lock, .order = Ordering::queue},
-         {"row-lock", "", FifoOrder::strict}},
+         {"row-lock", "", Ordering::queue}},
         {"--claim advisory --with done-jobs,partition-key",
          {.name = "keyed",
           .claim = ClaimStrategy::advisory,

@@ -314,7 +314,7 @@ TEST_P(UniqueJobs, a_bulk_push_keeps_its_order_while_a_job_of_its_keys_runs) {
 
 TEST_P(UniqueJobs, retrying_a_queue_does_not_release_a_deferred_job) {
     add_pair();
-    Admin(*pushing, jobs()).retry_now({JobState::scheduled, "q"});
+    Admin(*pushing, jobs()).retry_now({.queue = "q"});
     EXPECT_EQ(drain(jobs()), (Texts{"a", "b"}));
 }
 

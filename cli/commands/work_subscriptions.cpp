@@ -16,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <thread>
 #include <utility>
 
 namespace rowq::cli {
@@ -68,7 +69,7 @@ void select_kinds(std::vector<WorkSubscription>& all, const std::vector<std::str
 std::optional<std::string> queue_of_job(
     Broker& broker, const AnyTable& table, const std::string& id, bool nowait) {
     const Admin admin(broker, table);
-    for (;;) {
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
         const auto found = admin.explain(id); // waits briefly for a locked table
         if (found.job && !found.job->queue.empty()) return found.job->queue;
         if (found.job || nowait || found.reasons.front().code != "table_locked")

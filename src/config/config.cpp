@@ -44,7 +44,8 @@ Config::Kind Config::Subscription::kind(std::string_view name) const {
         if (alias != one.aliases.end()) std::swap(one.name, *alias);
         if (one.name == name) return one;
     }
-    return {*this, std::string(name)};
+    const JobOptions& inherited = *this;
+    return {inherited, std::string(name)};
 }
 
 Subscription Config::Subscription::apply_to(rowq::Subscription target) const {

@@ -344,9 +344,10 @@ private:
     }
 
     void read_kinds(Entry& parent, Config::Subscription& subscription) const {
+        const Config::JobOptions& inherited = subscription;
         std::set<std::string> names;
         parent.each("kind", [&](Entry& entry) {
-            Config::Kind kind{subscription, entry.text("name").value_or("")};
+            Config::Kind kind{inherited, entry.text("name").value_or("")};
             entry.require(entry.has("name"), "a kind needs a name");
             update(kind.aliases, entry.texts("aliases"));
             read_job_options(entry, kind);

@@ -269,7 +269,7 @@ TEST_P(CliTest, commands_that_made_process_groups_end_like_all_others) {
 
 TEST_P(CliTest, a_standard_error_that_cannot_be_written_stops_nothing) {
     static_cast<void>(run("printf '1\\n2\\n' | rowq push -q --lines"));
-    EXPECT_EQ(run(work("--drain --exec 'exit 65' 2>/dev/full")).status, 0);
+    EXPECT_EQ(run(work("--drain --exec 'echo drop >$ROWQ_OUTCOME' 2>/dev/full")).status, 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
     EXPECT_EQ(run(work("--drain --exec true 2>&-")).status, 0);
     EXPECT_EQ(run("rowq ls --db nonsense 2>&-").status, 1);

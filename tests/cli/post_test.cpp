@@ -332,7 +332,7 @@ TEST_P(PostingOnce, refuses_what_cannot_work) {
     folder.write("flat.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
     refused(post("--config flat.toml"), "no failed_at column or dead status");
     folder.write("both.toml", "[[subscription]]\nexec = 'true'\npost = 'http://host'\n");
-    refused("rowq work --config both.toml", "both.toml:1:1: post sends one request per job");
+    refused("rowq work --config both.toml", "both.toml:1:1: post cannot be combined with exec");
     EXPECT_TRUE(requests().empty());
 }
 

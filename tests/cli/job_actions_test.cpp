@@ -123,6 +123,7 @@ TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
     expect(ids_of("--queue default --state deferred"), 0, "1\n");
     expect(ids_of("--queue default --state due"), 0, "2\n");
     expect(ids_of("--queue default --state scheduled"), 0, "3\n");
+    expect("rowq delete -q 3", 0, ""); // a drain would wait for it
     EXPECT_EQ(run(work("--drain --workers 2 --exec cat")).out, "ba");
 }
 

@@ -29,7 +29,8 @@ TEST_P(ScheduleCommands, manage_a_schedule) {
     expect_output("schedule next --every 1h --db nowhere", 0, ":00:00 +00:00  in ");
     expect_output("schedule pause report", 0, "schedule report paused");
     expect_output("schedule run report --json", 0, R"({"id":1})");
-    expect_output("schedule ls | tr -s ' '", 0, "report 30 2 1 1 * Asia/Kolkata default - paused -");
+    expect_output(
+        "schedule ls | tr -s ' '", 0, "report 30 2 1 1 * Asia/Kolkata default - paused -");
     expect_output("schedule resume report --json", 0, R"("changed":true)");
     const auto listed = nlohmann::json::parse(run("rowq schedule ls --json").out);
     EXPECT_EQ(listed.at("last_job"), "1");

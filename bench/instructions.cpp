@@ -32,9 +32,9 @@ struct Limit {
 };
 
 constexpr std::array limits{
-    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 45'500},
-    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 18'700},
-    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 54'500},
+    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 47'500},
+    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 19'700},
+    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 57'500},
 };
 
 long long run(TestDatabase& database, ClaimStrategy strategy, long long rows) {

@@ -92,7 +92,7 @@ EnqueuedRuns enqueue_runs(
             if (result.last_job) state.last_job = rowq::to_string(*result.last_job);
             return state;
         },
-        progress.encode(stored.revision + 1, state.next_run));
+        progress.encode(stored.next_revision(), state.next_run));
     return result;
 }
 
@@ -121,7 +121,7 @@ ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Sc
             progress.restart(Timing(schedule), reading.now);
             next = progress.next();
         }
-        if (!store.redefine(stored, schedule, next, progress.encode(stored.revision + 1, next)))
+        if (!store.redefine(stored, schedule, next, progress.encode(stored.next_revision(), next)))
             return std::nullopt;
         return ScheduleChange::updated;
     });
@@ -138,7 +138,7 @@ bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
             progress.restart(Timing(readable_schedule(stored)), reading.now);
             next = progress.next();
         }
-        if (!store.set_next(stored, next, progress.encode(stored.revision + 1, next)))
+        if (!store.set_next(stored, next, progress.encode(stored.next_revision(), next)))
             return std::nullopt;
         return true;
     });

@@ -19,6 +19,9 @@ struct StoredSchedule {
     std::int64_t revision = 0;
     bool is_readable = true;   // false: info.error says why the definition cannot be read
     std::string progress = {}; // see Progress; only find_to_change() reads it
+
+    // Wraps around, as the statements do.
+    [[nodiscard]] std::int64_t next_revision() const noexcept { return revision % INT64_MAX + 1; }
 };
 
 struct UpcomingRun {

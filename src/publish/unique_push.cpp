@@ -131,11 +131,16 @@ std::optional<PushResult> UniquePush::try_single_insert() {
     find.parameters[0] = keys_.front();
     std::size_t next = 0;
     auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, keys_.front()}});
-    if (!is_mysql_) chunk.calls.push_back(find);
+    if (!is_mysql_ && !is_sqlite_) chunk.calls.push_back(find);
     db::Results results;
     Jobs jobs;
     try {
-        transaction_.run([&](db::Transaction& in) { return results = in.finish(chunk.calls); });
+        transaction_.run([&](db::Transaction& in) {
+            if (!is_sqlite_) return results = in.finish(chunk.calls);
+            results = in.run(chunk.calls); // without a network, only a duplicate needs the lookup
+            if (results.front().rows() == 0) results.push_back(in.run({&find, 1}).front());
+            return in.finish({});
+        });
         if (is_mysql_ || results.front().rows() > 0)
             return PushResult{inserts_.ids(chunk.rows.front(), results.front()).front()};
         decode(results[1], jobs);

@@ -46,11 +46,6 @@ public:
         options_->stuck_after = stuck_after;
         return *this;
     }
-    /// See Subscription::on_failure().
-    Kind& on_failure(std::function<Outcome(const std::exception&, const Delivery&)> policy) {
-        options_->on_failure = std::move(policy);
-        return *this;
-    }
     /// Adds middleware around this kind's handler, inside that of BrokerOptions::middleware(). Only
     /// Middleware::handle() is called.
     /// @param middleware Not null.

@@ -3,6 +3,7 @@
 #include "admin/explain/explain.hpp"
 #include "broker/broker_core.hpp"
 #include "broker/signal_guard.hpp"
+#include "sql/cancel.hpp"
 
 #include <fmt/format.h>
 
@@ -53,6 +54,18 @@ void require_unfinished(const Explanation& found) {
     const Reason& reason = found.reasons.front();
     if (found.job ? std::ranges::count(ended, reason.code) > 0 : reason.code != "table_locked")
         throw Error(ErrorCode::not_found, not_run_text(reason));
+}
+
+bool needs_due_time(const Explanation& found, const TableSpec& table) {
+    return found.job && sql::shares_lock_keys(table) &&
+           std::ranges::none_of(found.reasons, prevents_claim) &&
+           (found.job->state == JobState::scheduled || found.job->state == JobState::retrying);
+}
+
+void make_due(const claim::Queue& queue) {
+    const auto statement = sql::make_due({queue.dialect, queue.table});
+    query::run_in(queue.database, {})(
+        query::bind(statement, {.now = queue.clock.now(), .id = queue.table.only_job().value()}));
 }
 
 class JobRun {
@@ -116,6 +129,10 @@ private:
             if (observer_->taken || runtime::Time::clock::now() < next_check) continue;
             const auto found = explain(source_, id_);
             next_check = runtime::Time::clock::now() + std::chrono::milliseconds(500);
+            if (needs_due_time(found, consumer.queue().table)) {
+                make_due(consumer.queue());
+                continue;
+            }
             // The holder that was found may be this subscription.
             const bool answered = consumer.wait_for_claims(next_check);
             const bool is_locked_out = found.reasons.front().code == "table_locked" ||

@@ -85,4 +85,12 @@ Statement probe_claim(const TableSql& t) {
         where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));
 }
 
+Statement make_due(const TableSql& t) {
+    const std::string due = t.column(Role::due_at);
+    const Sql now = t.time(Role::due_at, Parameter::now);
+    return t.statement(
+        "UPDATE " + t.name + " SET " + due + " = " + now +
+        where({t.equals(Role::id, Parameter::id), due + " > " + now}));
+}
+
 } // namespace rowq::detail::sql

@@ -40,4 +40,8 @@ struct CancelStatements {
 // lock is free. On SQLite it is the lock key, or NULL.
 [[nodiscard]] Statement probe_claim(const TableSql& t);
 
+// Makes the job Parameter::id due. If shares_lock_keys(), that must precede running it early, or
+// probe_claim() would overlook the run.
+[[nodiscard]] Statement make_due(const TableSql& t);
+
 } // namespace rowq::detail::sql

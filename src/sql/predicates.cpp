@@ -2,6 +2,7 @@
 #include "sql/predicates.hpp"
 
 #include "base/value_conversions.hpp"
+#include "sql/cancel.hpp"
 #include "sql/custom_sql.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -132,7 +133,7 @@ Sql has_due_time(const TableSql& t, DueTime time) {
     const std::string column = t.column(Role::due_at);
     if (time == DueTime::null) return column + " IS NULL";
     Sql past = column + " <= " + t.time(Role::due_at, Parameter::now);
-    if (t.table.only_job())
+    if (t.table.only_job() && !shares_lock_keys(t.table)) // see make_due()
         past = "(" + past + " OR " + column + " IS NOT NULL AND " + is_only_job(t) + ")";
     if (time == DueTime::past || !t.nullable(Role::due_at)) return past;
     return "(" + column + " IS NULL OR " + past + ")";

@@ -61,6 +61,15 @@ TEST_P(RunJob, makes_one_attempt_at_that_job_even_before_it_is_due) {
     EXPECT_EQ(refusal(8).code(), ErrorCode::invalid_config);
 }
 
+TEST_P(RunJob, is_not_deleted_in_bulk_while_it_runs_early) {
+    add({.id = 1, .due = far_future});
+    auto one = broker(), operating = broker();
+    one.subscribe(jobs(), "q", [&](const std::string&) {
+        EXPECT_EQ(Admin(operating, jobs()).delete_all({.queue = "q"}), 0);
+    });
+    EXPECT_EQ(one.run_job(1), ack());
+}
+
 TEST_P(RunJob, waits_for_the_holder) { EXPECT_EQ(run_after_holder(retry_after(1h)), ack()); }
 
 TEST_P(RunJob, does_not_repeat_a_job_that_its_holder_finishes) {

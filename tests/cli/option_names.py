@@ -29,7 +29,7 @@ NAMES = {
     },
     "kind": {
         "c++ toml": "aliases backoff max_attempts timeout",
-        "c++": "middleware on_failure",
+        "c++": "middleware",
         "toml": "ca_file cwd env exec headers name post retry_statuses secret_env secret_file",
     },
     "schedule": {

@@ -30,7 +30,7 @@ TEST_F(PostgresDriver, the_session_is_set_up) {
     EXPECT_GE(session().socket(), 0);
 
     const auto server = database->server();
-    EXPECT_EQ(server.kind, Kind::postgres);
+    EXPECT_EQ(server.kind, detail::db::Kind::postgres);
     EXPECT_EQ(
         std::to_string(server.major * 10'000 + server.minor),
         beside().one("SHOW server_version_num"));

@@ -207,12 +207,12 @@ TEST_P(SqliteDriver, statements_built_per_call_are_prepared_once) {
 }
 
 TEST_P(SqliteDriver, reports_kind_name_and_version) {
-    EXPECT_EQ(database->kind(), Kind::sqlite);
+    EXPECT_EQ(database->kind(), detail::db::Kind::sqlite);
     EXPECT_EQ(database->name(), "sqlite:" + path);
     EXPECT_EQ(database->pool(), nullptr);
     EXPECT_NE(database->file_locks(), nullptr);
     const auto server = database->server();
-    EXPECT_EQ(server.kind, Kind::sqlite);
+    EXPECT_EQ(server.kind, detail::db::Kind::sqlite);
     EXPECT_EQ(server.version, sqlite3_libversion());
     EXPECT_EQ(
         server.version.substr(0, server.version.rfind('.')),

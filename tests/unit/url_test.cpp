@@ -149,7 +149,7 @@ TEST(OpenDatabase, reports_a_missing_driver) {
 
 TEST(OpenDatabase, connects_lazily_and_redacts_the_password) {
     const auto database = open_database("postgresql://u:hunter2@nowhere.invalid/d", {});
-    EXPECT_EQ(database->kind(), Kind::postgres);
+    EXPECT_EQ(database->kind(), detail::db::Kind::postgres);
     EXPECT_EQ(database->name(), "postgresql://u:***@nowhere.invalid/d");
     EXPECT_NE(database->pool(), nullptr);
     EXPECT_EQ(database->file_locks(), nullptr);

@@ -11,6 +11,7 @@ void complete_from_config(GlobalOptions& globals) {
     if (globals.config.empty()) return;
     const auto& config = load_config(globals);
     if (!globals.db_given) globals.db = config.url();
+    if (!globals.table_given) globals.table = config.defaults.table;
 }
 
 std::vector<std::string> secret_variables(const GlobalOptions& globals) {
@@ -19,6 +20,7 @@ std::vector<std::string> secret_variables(const GlobalOptions& globals) {
     const auto add = [&](const Config::JobOptions& options) {
         if (const auto& name = options.handler.secret_env) names.push_back(*name);
     };
+    add(load_config(globals).defaults);
     for (const auto& subscription : load_config(globals).subscriptions) {
         add(subscription);
         std::ranges::for_each(subscription.kinds, add);

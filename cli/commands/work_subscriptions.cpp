@@ -6,6 +6,7 @@
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/database.hpp>
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -60,7 +61,7 @@ void select_kinds(std::vector<WorkSubscription>& all, const std::vector<std::str
     }
     if (!unhandled.empty())
         throw UsageError(fmt::format(
-            "--kind {}: nothing handles this kind; it needs a table with a kind column, and a command or URL without batch",
+            "--kind {}: nothing handles this kind; check its spelling. It needs a table with a kind column, and a command or URL without batch",
             *unhandled.begin()));
     std::erase_if(all, [](const auto& work) { return work.options.kinds.empty(); });
 }
@@ -88,6 +89,8 @@ std::vector<WorkSubscription> from_command_line(
             "--order: a lock key and order by queue exclude each other; put the queue column into the key");
     if (options.all_queues && !groups_by_queue(options.order.value_or(work.table.order())))
         throw UsageError("--all-queues needs order by queue: add --order queue or queue-relaxed");
+    // The limit of the job's own workers is unknown here, and a trial must not kill the job.
+    if (command.id && !options.max_attempts) options.max_attempts = unlimited_attempts;
     if (options.all_queues) return {work};
     if (command.queues.empty()) {
         const bool looks_up = command.id && work.table.has(Role::queue);
@@ -175,6 +178,18 @@ Table<void> table_to_read(const WorkSubscription& work) {
     return table.header_column(created_at);
 }
 
+// A command that calls rowq must find the same files from its own working directory.
+void pass_on_locations(const GlobalOptions& globals, Command& command) {
+    if (std::filesystem::is_regular_file(globals.config))
+        command.environment["ROWQ_CONFIG"] = std::filesystem::absolute(globals.config).string();
+    const auto file = database_info(globals.db).file;
+    if (command.cwd.empty() || file.empty()) return;
+    std::string url = "sqlite:";
+    for (const char c : file) url += c == '%' ? "%25" : c == '?' ? "%3F" : std::string(1, c);
+    command.environment["ROWQ_DB"] =
+        url + globals.db.substr(std::min(globals.db.find('?'), globals.db.size()));
+}
+
 ShellHandler shell_handler(
     const WorkSubscription& work, const Config::JobOptions& options,
     const HandlerContext& context) {
@@ -185,9 +200,7 @@ ShellHandler shell_handler(
     command.stdout_to_stderr = context.globals.json;
     command.captures_stderr = work.table.has(Role::errors) || work.table.has(Role::last_error);
     if (context.globals.log_format == LogFormat::json) command.json_line = LogLine();
-    // A command that calls rowq must find the file from its own working directory.
-    if (const char* file = std::getenv("ROWQ_CONFIG"); file != nullptr && *file != '\0')
-        command.environment["ROWQ_CONFIG"] = std::filesystem::absolute(file).string();
+    pass_on_locations(context.globals, command);
     for (const auto& name : secret_variables(context.globals)) command.environment[name].reset();
     for (const auto& [name, value] : options.handler.env) command.environment[name] = value;
     return {

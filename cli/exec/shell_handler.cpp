@@ -28,13 +28,14 @@ namespace rowq::cli {
 namespace {
 
 // True if the system ran out of descriptors, memory, disk space or processes, if the watchdog
-// was killed (broken pipe), or if the working directory is gone.
+// was killed (broken pipe), or if the working directory cannot be entered.
 bool is_host_failure(const std::error_code& code) {
     return code == std::errc::too_many_files_open ||
            code == std::errc::too_many_files_open_in_system ||
            code == std::errc::not_enough_memory || code == std::errc::no_space_on_device ||
            code == std::errc::resource_unavailable_try_again || code == std::errc::broken_pipe ||
-           code == std::errc::no_such_file_or_directory;
+           code == std::errc::no_such_file_or_directory || code == std::errc::not_a_directory ||
+           code == std::errc::permission_denied;
 }
 
 // True if the command was terminated because rowq is shutting down. A service manager may signal
@@ -113,8 +114,7 @@ public:
         if (getentropy(random.data(), random.size()) != 0)
             throw HandlerNotStarted(
                 "a command cannot be started: the system has no random numbers");
-        const char* folder = std::getenv("TMPDIR");
-        path_ = std::filesystem::absolute(folder != nullptr && *folder != '\0' ? folder : "/tmp") /
+        path_ = std::filesystem::absolute(writable_folder()) /
                 fmt::format("rowq-outcome.{:02x}", fmt::join(random, ""));
     }
     ~OutcomeFile() { unlink(path_.c_str()); }
@@ -140,6 +140,15 @@ public:
     }
 
 private:
+    // A container with a read-only root usually still has /dev/shm.
+    [[nodiscard]] static const char* writable_folder() {
+        const char* const chosen = std::getenv("TMPDIR");
+        for (const char* folder : {chosen, "/tmp"}) {
+            if (folder != nullptr && access(folder, W_OK | X_OK) == 0) return folder;
+        }
+        return "/dev/shm";
+    }
+
     [[nodiscard]] static std::optional<Outcome> parse(const std::string& text) try {
         std::string name, delay, rest;
         std::istringstream(text) >> name >> delay >> rest;

@@ -128,10 +128,11 @@ struct ROWQ_API Config {
     std::optional<std::chrono::milliseconds> backlog_refresh = std::chrono::seconds(10);
 
     std::map<std::string, Table<void>> tables = {}; ///< the `[[table]]` entries, by name
-    std::vector<Route> routes = {};                 ///< in the order of the file
-    std::vector<Subscription> subscriptions = {};   ///< in the order of the file
-    std::vector<DeclaredLimit> limits = {};         ///< in the order of the file
-    std::vector<DeclaredSchedule> schedules = {};   ///< in the order of the file
+    Subscription defaults = {};     ///< `[defaults]`, which the entries include already
+    std::vector<Route> routes = {}; ///< in the order of the file
+    std::vector<Subscription> subscriptions = {}; ///< in the order of the file
+    std::vector<DeclaredLimit> limits = {};       ///< in the order of the file
+    std::vector<DeclaredSchedule> schedules = {}; ///< in the order of the file
 
     /// Returns the connection URL that the CLI would use: the environment variable `ROWQ_DB`, or
     /// else the variable that `db_env` names, or else `db`, or else "sqlite:rowq.db".

@@ -1,6 +1,7 @@
 #include "admin/init.hpp"
 
 #include "admin/source.hpp"
+#include "claim/open_queue.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
@@ -36,6 +37,15 @@ void add_missing(control::Schema& schema, const std::vector<std::string>& statem
     }
 }
 
+void require_key_column(const sql::Catalog& catalog, std::string_view table, Ordering order) {
+    const auto* key = catalog.find("partition_key");
+    if (!groups_by_key(order) || (key != nullptr && !key->nullable)) return;
+    throw Error(
+        ErrorCode::schema,
+        "order by key needs a partition_key column that is NOT NULL: alter the table first, or create another")
+        .at(table, "");
+}
+
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 // Returns the options that match the table.
 sql::InitOptions check_created(db::Database& database, sql::InitOptions options) {
@@ -49,9 +59,6 @@ sql::InitOptions check_created(db::Database& database, sql::InitOptions options)
         if (!has(column.name) && std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
-    if (const auto* key = catalog.find("partition_key");
-        groups_by_key(options.order) && key != nullptr && key->nullable)
-        difference = "order by key needs its partition_key column to be NOT NULL";
     if (options.bucket && !existing.bucket) difference = "it is not a distributed table";
     if (options.strategy != ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
@@ -84,6 +91,7 @@ bool init(
     const auto catalog = schema.job_table_catalog();
     const auto adapted = sql::with_existing_columns(options, catalog);
     const TableSpec table = sql::indexed_init_table(dialect, adapted);
+    if (!catalog.columns.empty()) require_key_column(catalog, options.table, options.order);
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
@@ -349,6 +357,8 @@ void register_table(
     StandardTableOptions like{
         std::string(table), *claim, settings.lock_key,
         settings.order.value_or(Ordering::key_local)};
+    if (const auto catalog = schema.job_table_catalog(); detail::claim::is_standard_table(catalog))
+        detail::admin::require_key_column(catalog, table, like.order);
     // Replacing a registration requires that the table's workers have been stopped.
     if (claim == ClaimStrategy::advisory && like.lock_key.empty())
         like.lock_key = detail::control::default_lock_key(schema, options.replace);

@@ -123,6 +123,7 @@ private:
 
     void wait_for_attempt(consume::Consumer& consumer) {
         const auto holds_job = [&] { return consumer.status().health.in_flight > 0; };
+        bool was_made_due = false;
         auto next_check = runtime::Time::clock::now();
         while (!is_stopped_within(std::chrono::milliseconds(20))) {
             if (observer_->taken && !holds_job()) return;
@@ -131,7 +132,7 @@ private:
             next_check = runtime::Time::clock::now() + std::chrono::milliseconds(500);
             if (needs_due_time(found, consumer.queue().table)) {
                 make_due(consumer.queue());
-                continue;
+                if (!std::exchange(was_made_due, true)) continue;
             }
             // The holder that was found may be this subscription.
             const bool answered = consumer.wait_for_claims(next_check);

@@ -134,7 +134,7 @@ class Reader {
 public:
     Reader(const std::string& file, const std::string& folder) {
         config_.file = file;
-        config_.folder = defaults_.handler.cwd = folder;
+        config_.folder = config_.defaults.handler.cwd = folder;
     }
 
     // Entries refer only to those that are read before them, whatever their order in the file is.
@@ -147,8 +147,8 @@ public:
         root.each("route", std::bind_front(&Reader::read_route, this));
         root.each("worker_pool", std::bind_front(&Reader::read_worker_pool, this));
         root.section("defaults", [this](Entry& entry) {
-            update(defaults_.table, entry.text("table"));
-            read_options(entry, defaults_);
+            update(config_.defaults.table, entry.text("table"));
+            read_options(entry, config_.defaults);
         });
         root.each("subscription", std::bind_front(&Reader::read_subscription, this));
         root.each("limit", std::bind_front(&Reader::read_limit, this));
@@ -259,7 +259,8 @@ private:
 
     [[nodiscard]] Destination read_destination(Entry& entry) const {
         Destination to{
-            entry.text("table").value_or(defaults_.table), entry.text("queue").value_or("default")};
+            entry.text("table").value_or(config_.defaults.table),
+            entry.text("queue").value_or("default")};
         if (const auto route = entry.text("route")) {
             entry.require(
                 !entry.has("table") && !entry.has("queue") && !entry.has("all_queues"),
@@ -363,7 +364,7 @@ private:
     }
 
     void read_subscription(Entry& entry) {
-        auto one = defaults_;
+        auto one = config_.defaults;
         const auto to = read_destination(entry);
         update(one.all_queues, entry.flag("all_queues"));
         one.table = to.table;
@@ -389,6 +390,9 @@ private:
             entry.require(
                 other.table != one.table || other.queue != one.queue,
                 "this queue has another subscription: raise its workers, or add a [[subscription.kind]] to it");
+        // A default handler serves the listed kinds, and must not take those of a newer version.
+        if (!one.kinds.empty() && !entry.has("exec") && !entry.has("post"))
+            one.handler.exec = one.handler.post = std::nullopt;
         config_.subscriptions.push_back(std::move(one));
     }
 
@@ -433,7 +437,6 @@ private:
     }
 
     Config config_;
-    Config::Subscription defaults_;
     std::map<std::string, std::size_t> pools_; // the number of workers, by name
     Routes routes_;
 };

@@ -68,6 +68,11 @@ void ScheduledJobs::check(const Schedule& schedule) const {
         schedule.partition_key && !table_.keyed(),
         "the table's description has no partition_key column: leave the partition key out");
     reject_if(
+        groups_by_key(table_.ordering()) && needs_value(Role::partition_key) &&
+            !schedule.partition_key &&
+            !schedule.columns.contains(table_.column(Role::partition_key)),
+        "the table is ordered by key: give the schedule a partition key");
+    reject_if(
         !table_.find(Role::id)->generated && !supplies_uuid(),
         "a schedule cannot supply an id: describe the id column as generated or as a UUID");
     reject_if(

@@ -55,6 +55,33 @@ timeout = "100ms"
     EXPECT_EQ(jobs_where("kind = 'new' AND attempt = 1 AND failed_at IS NULL"), 1);
 }
 
+TEST_P(WorkDeployment, defaults_name_the_table_everywhere_and_take_no_unknown_kind) {
+    ends("mkdir sub");
+    folder.write("sub/rowq.toml", R"(
+[defaults]
+table = "tasks"
+exec = "rowq push --kind new x"
+[[subscription]]
+kind = [{ name = "old" }]
+)");
+    const std::string rowq = "timeout 20 rowq --db sqlite:other.db --config sub/rowq.toml ";
+    ends(rowq + "init && " + rowq + "push --kind old x");
+    ends(rowq + "work --drain", 0, "no handler for jobs of the kind \"new\"");
+}
+
+TEST_P(WorkDeployment, trying_a_job_with_a_command_does_not_kill_it) {
+    push_kinds("patient");
+    session().run("UPDATE rowq_jobs SET attempt = 40");
+    ends("rowq work --id 1 --exec false", 75);
+}
+
+TEST_P(WorkDeployment, order_by_key_needs_a_key_in_the_table_and_in_schedules) {
+    ends("rowq init --order key", 1, "NOT NULL");
+    ends("rowq register --claim lease --order key --replace", 1, "NOT NULL");
+    ends("rowq init --table keyed --order key");
+    ends("! rowq schedule add s --table keyed --every 1h x", 0, "partition key");
+}
+
 TEST_P(WorkDeployment, options_select_queues_and_kinds) {
     folder.write("rowq.toml", R"(
 [[subscription]]

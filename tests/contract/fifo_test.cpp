@@ -431,10 +431,10 @@ TEST_P(AllQueues, a_delayed_job_holds_up_no_group_or_key) {
     }
 }
 
-TEST_P(AllQueues, needs_a_table_described_as_fifo) {
+TEST_P(AllQueues, needs_order_by_queue) {
     Broker broker = this->broker();
-    const auto error =
-        error_of([&] { broker.subscribe(jobs(), all_queues, [](const std::string&) {}); });
+    broker.subscribe(jobs(), all_queues, [](const std::string&) {});
+    const auto error = start_error(broker);
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }

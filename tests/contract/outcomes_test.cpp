@@ -165,7 +165,7 @@ TEST_P(Outcomes, retry_after_without_the_column_is_kept_in_memory_with_one_warni
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     std::size_t warnings = 0;
     for (const RecordedEvent& recorded : recorder->all(Event::Kind::warning))
-        warnings += recorded.text.find("retry_after") != std::string::npos &&
+        warnings += recorded.text.find("due_at") != std::string::npos &&
                     recorded.text.find("INDEX") == std::string::npos;
     EXPECT_EQ(warnings, 1U);
 }

@@ -56,14 +56,12 @@ TEST_P(OrphanedClaims, leave_a_job_its_last_attempt) {
     const auto server = detail::db::open_database(database().url(), {});
     const Clock clock;
     detail::SubscriptionOptions options;
-    options.max_attempts = 3;
     options.dead_letter = "failed";
+    detail::TableSpec table(detail::Access::description(jobs()));
+    table.set_attempt_limits({3});
     const auto opened = detail::claim::open_queue(
         *server, clock, detail::sql::dialect_for(server->kind()),
-        {.table = detail::TableSpec(detail::Access::description(jobs())),
-         .queue = "q",
-         .options = options,
-         .lease = std::chrono::minutes(1)});
+        {.table = table, .queue = "q", .options = options, .lease = std::chrono::minutes(1)});
     const auto& plan = std::get<detail::sql::AdvisoryPlan>(opened.queue.plan.claim);
     auto inputs = opened.queue.inputs();
     inputs.ids = inputs.locks = opened.queue.dialect.list_of({});

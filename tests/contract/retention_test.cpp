@@ -90,7 +90,7 @@ TEST_P(Retention, is_refused_where_it_cannot_work) {
     refused(jobs(), "processed_at", done);
     refused(jobs(), "failed_at", dead);
     refused(jobs().status("account", {.pending = "new", .done = "sent"}), "a job's age", done);
-    refused(kept().order(Ordering::queue), "strict", dead);
+    refused(kept().order(Ordering::queue), "queue-skip-dead", dead);
     refused(kept(), "custom where", [](Subscription one) {
         one.sql({.where = "account = 'mine'"}).keep_done(1h);
     });

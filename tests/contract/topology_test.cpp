@@ -119,7 +119,7 @@ TEST_P(SeveralWriters, allow_only_unordered_leases_unless_one_writer_is_declared
     EXPECT_TRUE(lease() ? !error : refuses(error, "Galera"));
     if (!advisory()) {
         const auto fifo = jobs({.fifo = true});
-        EXPECT_TRUE(refuses(start_on(node.url(), fifo), "ordered delivery"));
+        EXPECT_TRUE(refuses(start_on(node.url(), fifo), "order across processes"));
         EXPECT_FALSE(start_on(node.url() + "?single_writer=true", fifo));
     }
     EXPECT_FALSE(start_on(node.url() + "?single_writer=true", jobs()));

@@ -236,11 +236,29 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 21> names{
-        "id",       "attempt",    "token",      "stamp",       "headers", "payload",
-        "data",     "lock",       "key",        "seen",        "queue",   "partition key",
-        "bucket",   "awaited",    "priority",   "retry_after", "version", "crashed attempt",
-        "due time", "created_at", "json column"};
+    static constexpr std::array<std::string_view, 22> names{
+        "id",
+        "attempt",
+        "token",
+        "stamp",
+        "headers",
+        "payload",
+        "data",
+        "lock",
+        "key",
+        "seen",
+        "queue",
+        "kind",
+        "partition key",
+        "bucket",
+        "awaited",
+        "priority",
+        "retry_after",
+        "version",
+        "crashed attempt",
+        "due time",
+        "created_at",
+        "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

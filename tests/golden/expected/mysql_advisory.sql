@@ -151,7 +151,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, payload, version
+-- claim -> lock, id, attempt, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -192,7 +192,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, payload, version
+-- claim -> lock, id, attempt, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -230,7 +230,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, created_at, payload, version
+-- claim -> lock, id, attempt, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;
@@ -261,7 +261,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -307,7 +307,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, created_at, payload, version
+-- claim -> lock, id, due time, payload, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload`,
     `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -391,7 +391,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
     `id` = @rowq_id;
@@ -435,7 +435,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
     `id` = @rowq_id;
@@ -476,7 +476,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -507,7 +507,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -608,7 +608,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, bucket, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -654,7 +654,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, bucket, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -697,7 +697,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, created_at, bucket, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -728,7 +728,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
     NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -780,7 +780,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
     `id` = @rowq_id;
@@ -822,7 +822,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
     `id` = @rowq_id;
@@ -861,7 +861,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, created_at, headers, payload, retry_after, version
+-- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -902,7 +902,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 

@@ -100,7 +100,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, due time
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
     FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
     `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
@@ -108,7 +108,7 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`
     `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
     BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, version, due time
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
     FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
     (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
@@ -122,7 +122,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
@@ -172,7 +172,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
     ORDER BY `retry_after`, `id` LIMIT ?5;
@@ -199,7 +199,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
@@ -210,7 +210,7 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, created_at, payload
+-- claim: ?1 ids, ?2 expiry -> id, due time, payload
 SELECT `id`, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
@@ -279,7 +279,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, version
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -308,7 +308,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -386,7 +386,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, version
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -410,11 +410,11 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, headers, queue, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, queue, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN
     (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, retry_after, version
+-- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
@@ -527,7 +527,7 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, version, due time
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -537,7 +537,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     ?3) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
     '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, retry_after, version, due time
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -554,7 +554,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -617,7 +617,7 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -699,7 +699,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, retry_after, version, due time
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char)
@@ -709,7 +709,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
     true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, retry_after, version, due time
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -726,7 +726,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, bucket, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
 SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id`
     IN (?1...) AND `locked_until` = ?2;
 
@@ -776,7 +776,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
     (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER
@@ -805,7 +805,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, retry_after, version
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -831,11 +831,11 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, bucket, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, retry_after, version
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
@@ -948,7 +948,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, retry_after, version, due time
+-- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL
@@ -956,7 +956,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, version, due time
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -970,7 +970,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, created_at, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -1031,7 +1031,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?4;
@@ -1090,14 +1090,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, due time
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
     AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
     (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY
     rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, due time
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
     AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR
     `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`

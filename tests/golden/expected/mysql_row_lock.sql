@@ -50,7 +50,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, payload, version
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, payload, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `payload`, `retry_after` FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
@@ -82,7 +82,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -106,7 +106,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, created_at, payload, version
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, due time, payload, retry_after
 SELECT `id`, `retry_after`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS
     rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
     `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
@@ -157,7 +157,7 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
     `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
@@ -220,7 +220,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, queue, payload, retry_after, version
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT
@@ -303,14 +303,14 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
     true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <=
     ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN
     (?4...), true) FOR UPDATE SKIP LOCKED;
@@ -340,7 +340,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -366,7 +366,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
@@ -399,7 +399,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -472,7 +472,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN
@@ -506,7 +506,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
     NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -532,7 +532,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
     `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
@@ -605,7 +605,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
@@ -647,7 +647,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, retry_after, version
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 

@@ -119,17 +119,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, created_at, payload, version, due time
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
@@ -142,7 +142,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
     SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, created_at, payload, version, due time
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
@@ -214,7 +214,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5;
@@ -241,7 +241,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT *
@@ -249,7 +249,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "re
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
     "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
@@ -262,7 +262,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, created_at, payload, version
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -275,7 +275,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
     rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, created_at, payload, version
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -350,7 +350,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after"
@@ -388,7 +388,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -495,7 +495,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, created_at, headers, queue, payload, retry_after, version
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -636,7 +636,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after, version
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -659,7 +659,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
@@ -669,7 +669,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -702,7 +702,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
@@ -790,7 +790,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after, version
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -889,7 +889,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, retry_after, version
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -906,7 +906,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
     UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, created_at, bucket, payload, retry_after, version, due time
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -1022,7 +1022,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, created_at, bucket, payload, retry_after, version
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1163,7 +1163,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, retry_after, version
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1177,13 +1177,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
     UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1206,7 +1206,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, created_at, headers, payload, retry_after, version, due time
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
@@ -1295,7 +1295,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, retry_after, version
+-- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1371,7 +1371,7 @@ SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) A
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, due time
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
@@ -1383,7 +1383,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
     "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, due time
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
     IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR

@@ -61,12 +61,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, payload, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, created_at, payload, version
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
     ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED;
@@ -98,7 +98,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id"
     <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4;
 
@@ -122,7 +122,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, created_at, payload, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT
     $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
@@ -130,7 +130,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP
     LOCKED) AS rowq_second LIMIT $4;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, created_at, payload, version
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
     ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -164,7 +164,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, version
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4) AS rowq_first UNION ALL
     SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS
@@ -195,7 +195,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 now, $2 queue, $3 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: $1 now, $2 queue, $3 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM
     "jobs" WHERE "queue" = $2 AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND
@@ -255,7 +255,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: $1 now, $2 excluded ids -> id, attempt, created_at, headers, queue, payload, retry_after, version
+-- claim: $1 now, $2 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "headers", "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE
@@ -351,7 +351,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, headers, payload, priority, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -366,13 +366,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CAST(ctid AS text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, created_at, headers, payload, retry_after, version, crashed attempt
+-- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
     CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
@@ -400,7 +400,7 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
     WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
--- inspecting a row: $1 id -> id, crashed attempt
+-- inspecting a row: $1 id -> id, version
 SELECT "id", set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1;
 
 -- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
@@ -409,7 +409,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after, version
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -443,7 +443,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -459,7 +459,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
     "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
@@ -492,7 +492,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after, version
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -573,7 +573,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, created_at, bucket, payload, retry_after, version
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -638,7 +638,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: $1 now, $2 subscription queue, $3 excluded ids -> id, attempt, created_at, bucket, payload, retry_after, version
+-- claim: $1 now, $2 subscription queue, $3 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "account", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
@@ -724,7 +724,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, due time, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -738,7 +738,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, created_at, headers, payload, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
     COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
@@ -788,7 +788,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, retry_after, version
+-- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE

@@ -148,9 +148,10 @@ TEST_P(WorkDeployment, a_job_that_cannot_die_backs_off) {
 }
 
 TEST_P(WorkDeployment, attempts_end_at_25_unless_they_are_unlimited) {
+    folder.write("rowq.toml", "[[subscription]]\npost = 'http://127.0.0.1:1/'\n");
     ends("seq 2 | rowq push --lines");
     session().run("UPDATE rowq_jobs SET attempt = 25");
-    ends("rowq work --id 1 --post http://127.0.0.1:1/", 65);
+    ends("rowq work --id 1 --config rowq.toml", 65);
     ends("rowq work --id 2 --exec false --max-attempts unlimited", 75);
     for (const std::string wrong : {"5s", "1h..1s", "1s...5m", "..1s"})
         ends("rowq work --drain --exec true --backoff " + wrong, 2, "--backoff");

@@ -130,7 +130,8 @@ private:
             if (observer_->taken || runtime::Time::clock::now() < next_check) continue;
             const auto found = explain(source_, id_);
             next_check = runtime::Time::clock::now() + std::chrono::milliseconds(500);
-            if (needs_due_time(found, consumer.queue().table)) {
+            // If this run has failed the job meanwhile, its backoff must stand.
+            if (!observer_->taken && needs_due_time(found, consumer.queue().table)) {
                 make_due(consumer.queue());
                 if (!std::exchange(was_made_due, true)) continue;
             }

@@ -78,9 +78,18 @@ json AdminJson::of(const JobInfo& job) const {
     return object;
 }
 
+json AdminJson::of(const WorkerProblem& problem) const {
+    json object{{"code", problem.code}, {"message", problem.message}};
+    put_text(object, "queue", problem.queue.value_or(""));
+    put_text(object, "worker", problem.worker);
+    if (problem.job) object["job"] = id(*problem.job);
+    return object;
+}
+
 json AdminJson::of(const JobDetails& details) const {
     auto object = of(details.job);
     if (details.unique_key) object["unique_key"] = *details.unique_key;
+    for (const auto& problem : details.problems) object["problems"].push_back(of(problem));
     for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);
     object["errors"] = json_array(details.job.errors, [](const RecordedFailure& failure) {
         json entry{
@@ -113,6 +122,8 @@ json AdminJson::of(const WorkerInfo& worker) const {
                    {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
         if (!one.kinds.empty()) entry["kinds"] = one.kinds;
         if (one.fair) entry["fair"] = true;
+        if (const auto time = one.outcomes.succeeded_at) entry["succeeded_at"] = time_text(*time);
+        if (one.outcomes.failures > 0) entry["failures"] = one.outcomes.failures;
         put_text(entry, "error", one.error);
         put_text(entry, "worker_pool", one.worker_pool);
         return entry;
@@ -126,6 +137,8 @@ json AdminJson::of(const WorkerInfo& worker) const {
         {"stopping", worker.stopping},
         {"subscriptions", json_array(worker.subscriptions, subscription_json)}};
     put_text(object, "error", worker.error);
+    if (worker.unresponsive) object["unresponsive"] = true;
+    for (const auto& problem : worker.problems) object["problems"].push_back(of(problem));
     return object;
 }
 

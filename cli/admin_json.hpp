@@ -20,6 +20,7 @@ public:
     [[nodiscard]] nlohmann::json of(const JobDetails& details) const;
     [[nodiscard]] nlohmann::json of(const ErrorGroup& group) const;
     [[nodiscard]] nlohmann::json of(const WorkerInfo& worker) const;
+    [[nodiscard]] nlohmann::json of(const WorkerProblem& problem) const;
     [[nodiscard]] nlohmann::json of(const Explanation& explanation) const;
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);

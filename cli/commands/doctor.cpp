@@ -212,7 +212,7 @@ void add_doctor(CLI::App& app, const GlobalOptions& globals) {
         "Warn about longer waits for locks. Default: 5s");
     doctor->add_option(
         "--max-due-age", command->max_due_age,
-        "Warn about jobs that are due for longer in a queue without workers. Default: 1m");
+        "Warn about jobs that are due for longer without progress. Default: 1m");
     doctor->callback([&globals, command] { run_doctor(globals, *command); });
 }
 

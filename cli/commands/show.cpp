@@ -43,6 +43,8 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     if (row.due_at) show_field("due", width, format_relative_time(*row.due_at - now));
     if (job.unique_key) show_field("unique", width, *job.unique_key);
     if (row.worker) show_field("worker", width, *row.worker);
+    for (const auto& problem : job.problems)
+        show_field("problem", width, problem.code + ": " + problem.message);
 
     print_line("\nCOLUMNS");
     for (const auto& [name, value] : job.columns) {

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,9 +32,13 @@ std::string kinds_text(std::vector<std::string> kinds) {
 }
 
 std::string subscription_state(const WorkerInfo& worker, const WorkerSubscription& subscription) {
+    if (worker.unresponsive) return "unresponsive";
     if (worker.stopping) return "stopping";
     if (subscription.paused) return "paused";
-    return subscription.error.empty() ? "active" : "failing";
+    const bool is_rejected = std::ranges::any_of(worker.problems, [&](const WorkerProblem& one) {
+        return one.job && one.queue.value_or("") == subscription.queue;
+    });
+    return subscription.error.empty() && !is_rejected ? "active" : "failing";
 }
 
 std::string busy_workers_text(const WorkerSubscription& one) {
@@ -41,13 +46,18 @@ std::string busy_workers_text(const WorkerSubscription& one) {
     return one.worker_pool.empty() ? text : fmt::format("{} (pool {})", text, one.worker_pool);
 }
 
-// Returns the ids of the oldest running jobs, such as "7 (stuck), 9, 12, 5 more".
-std::string running_ids(const WorkerSubscription& subscription) {
+// Returns the oldest running jobs, such as "7 (stuck, started 5h ago), 9, 12, 5 more".
+std::string running_ids(const WorkerSubscription& subscription, Timestamp now) {
     constexpr std::size_t max_shown = 3;
     const auto& jobs = subscription.running;
     std::vector<std::string> parts;
-    for (std::size_t i = 0; i < std::min(jobs.size(), max_shown); ++i)
-        parts.push_back(to_string(jobs[i].id) + (jobs[i].stuck ? " (stuck)" : ""));
+    for (std::size_t i = 0; i < std::min(jobs.size(), max_shown); ++i) {
+        parts.push_back(to_string(jobs[i].id));
+        if (i > 0 && !jobs[i].stuck) continue;
+        parts.back() += fmt::format(
+            " ({}started {})", jobs[i].stuck ? "stuck, " : "",
+            format_relative_time(std::min(jobs[i].started_at, now) - now));
+    }
     if (jobs.size() > max_shown) parts.push_back(fmt::format("{} more", jobs.size() - max_shown));
     return parts.empty() ? "-" : fmt::format("{}", fmt::join(parts, ", "));
 }
@@ -61,15 +71,25 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
     for (const auto& worker : workers) {
         if (!worker.error.empty())
             failures.push_back(fmt::format("{} is skipped: {}", worker.name, worker.error));
+        std::map<std::string, int> cases;
+        for (const auto& problem : worker.problems) {
+            if (++cases[problem.code] <= 3)
+                failures.push_back(
+                    fmt::format("{} {}: {}", worker.name, problem.code, problem.message));
+        }
         for (const auto& one : worker.subscriptions) {
             const auto stuck = std::ranges::count(one.running, true, &RunningJob::stuck);
             cells.push_back(
                 {worker.name, subscription_name(one), subscription_state(worker, one),
                  busy_workers_text(one), std::to_string(stuck), ago(worker.started_at),
                  ago(worker.heartbeat_at), worker.version, kinds_text(one.kinds),
-                 running_ids(one)});
+                 running_ids(one, now)});
             if (!one.error.empty())
                 failures.push_back(fmt::format("{} cannot claim: {}", worker.name, one.error));
+            if (const auto& job = one.outcomes.failed_job; job && one.outcomes.failures > 1)
+                failures.push_back(fmt::format(
+                    "{} has had {} failed attempts in a row, the latest of job {}", worker.name,
+                    one.outcomes.failures, to_string(*job)));
         }
     }
     print_table(
@@ -80,11 +100,12 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
     for (const auto& failure : failures) print_line(printable(on_one_line(failure)));
 }
 
-// Falls back on the latest heartbeat, because info() fails while a migration locks the job table.
-Timestamp time_for_ages(const Admin& admin, const std::vector<WorkerInfo>& workers) try {
-    return admin.info().now;
+// info() fails while a migration locks the job table. The latest heartbeat then gives the time.
+TableInfo info_if_readable(const Admin& admin, const std::vector<WorkerInfo>& workers) try {
+    return admin.info();
 } catch (const Error&) {
-    return std::ranges::max(workers, {}, &WorkerInfo::heartbeat_at).heartbeat_at;
+    if (workers.empty()) return {};
+    return {.now = std::ranges::max(workers, {}, &WorkerInfo::heartbeat_at).heartbeat_at};
 }
 
 void run_workers(const GlobalOptions& globals) {
@@ -92,14 +113,20 @@ void run_workers(const GlobalOptions& globals) {
     const auto workers = session.admin.workers();
     if (globals.json) {
         for (const auto& worker : workers) print_json(AdminJson().of(worker));
-    } else if (workers.empty()) {
-        print_line(fmt::format(
-            "No process has sent a heartbeat for table {} in the last 15 s.\n"
-            "Start one with \"rowq work --exec CMD\".",
-            printable(globals.table)));
-    } else {
-        print_workers(workers, time_for_ages(session.admin, workers));
+        return flush_output();
     }
+    const auto info = info_if_readable(session.admin, workers);
+    if (workers.empty())
+        print_line(fmt::format(
+            "No process has sent a heartbeat for table {} in the last 15 s.",
+            printable(globals.table)));
+    else
+        print_workers(workers, info.now);
+    if (!info.read_only_reason.empty())
+        print_line(
+            printable("Workers cannot send heartbeats while " + info.read_only_reason + "."));
+    else if (workers.empty())
+        print_line("Start one with \"rowq work --exec CMD\".");
     flush_output();
 }
 

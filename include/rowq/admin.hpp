@@ -102,6 +102,8 @@ struct TableInfo {
     bool has_control_tables = false; ///< pause(), workers() and activity() are available
     bool has_kinds = false;          ///< the table has a `kind` column
     bool has_unique_keys = false;    ///< jobs can be deferred
+    /// Why workers on this server cannot write, and so send no heartbeats. Normally empty.
+    std::string read_only_reason = {};
 };
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.

@@ -50,7 +50,7 @@ struct DoctorOptions {
     std::chrono::milliseconds max_transaction_age = std::chrono::minutes(5);
     /// How long a session may wait for a lock.
     std::chrono::milliseconds max_lock_wait = std::chrono::seconds(5);
-    /// How long a job may be due in a queue that has no worker, and how long a schedule may be due.
+    /// How long a job or a schedule may be due without progress.
     std::chrono::milliseconds max_due_age = std::chrono::minutes(1);
 };
 

@@ -24,6 +24,9 @@ struct SubscriptionHealth {
     /// The name of the pool whose workers it shares, if any. `busy` then includes the workers that
     /// run other subscriptions' jobs, so do not add it up over the pool's subscriptions.
     std::string worker_pool = {};
+    /// Why the database rejected a settlement. Empty again after a successful ack, or when a minute
+    /// and a lease have passed without another rejection.
+    std::string settlement_error = {};
 };
 
 /// The use of the connection pool. All zero on SQLite.

@@ -81,11 +81,22 @@ struct JobInfo {
     std::string kind = {};                      ///< empty if the job has none
 };
 
+/// Something that keeps a worker from running jobs as it should, and that no job's row shows.
+struct WorkerProblem {
+    /// A stable name, such as "settlement_rejected". docs/interfaces/doctor.md lists them.
+    std::string code = {};
+    std::string message = {};              ///< includes the server's error; untrusted text
+    std::optional<std::string> queue = {}; ///< empty if it may concern any queue of the worker
+    std::optional<Id> job = {};            ///< empty if it may concern any job
+    std::string worker = {};               ///< "host:pid"; empty if it concerns all workers
+};
+
 /// One job with its whole row.
 struct JobDetails {
     JobInfo job = {};                                        ///< what a list shows about the job
     std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
     std::optional<std::string> unique_key = {};              ///< see Publisher::push_unique()
+    std::vector<WorkerProblem> problems = {};                ///< those that concern this job
 };
 
 /// A number of jobs. Admin bounds its work on large tables, so a count may be inexact.
@@ -175,6 +186,15 @@ struct RunningJob {
     bool stuck = false;        ///< ignores its stop token; see Subscription::timeout()
 };
 
+/// How the attempts of a subscription have ended since its process started.
+struct RecentOutcomes {
+    std::optional<Timestamp> succeeded_at = {}; ///< the latest ack, drop or snooze
+    std::chrono::milliseconds longest_run = {}; ///< among the attempts that succeeded
+    std::size_t failures = 0;                   ///< failed attempts since `succeeded_at`
+    std::optional<Id> failed_job = {};          ///< the job of the latest of those
+    Timestamp failed_at = {};                   ///< valid if `failed_job` is set
+};
+
 /// A subscription of a live process.
 struct WorkerSubscription {
     std::string queue = {};  ///< empty if the table has no queue column, or with `all_queues`
@@ -191,6 +211,8 @@ struct WorkerSubscription {
     bool fair = false;                    ///< see Subscription::fair()
     std::string worker_pool = {};         ///< see SubscriptionHealth::worker_pool
     std::vector<std::string> kinds = {};  ///< the kinds that it claims, with aliases; empty: all
+    std::string where = {};               ///< the `where` of its table's description
+    RecentOutcomes outcomes = {};         ///< with times by the database's clock
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {
@@ -209,6 +231,9 @@ struct WorkerInfo {
     std::vector<WorkerSubscription> subscriptions = {}; ///< those to this table
     /// Why the heartbeat cannot be read, or empty if it can. `subscriptions` is then empty.
     std::string error = {};
+    std::vector<WorkerProblem> problems = {}; ///< at most 100
+    /// Its next heartbeat is overdue: the process has died or is suspended, or cannot write.
+    bool unresponsive = false;
 };
 
 /// A pause that is in effect.

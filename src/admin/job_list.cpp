@@ -360,6 +360,10 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
                 value = rowq::to_string(*details.job.id);
             details.columns.emplace_back(column.name, std::move(value));
         }
+        details.problems = tables.live().problems_of(details.job);
+        if (is_finished(details.job.state)) return details;
+        if (auto reason = read_only_reason(tables); !reason.empty())
+            details.problems.push_back({"read_only", std::move(reason)});
         return details;
     }
     return std::nullopt;

@@ -17,6 +17,29 @@ const Pause* LiveState::pause_of(std::string_view queue) const noexcept {
     return found == pauses.end() ? nullptr : &*found;
 }
 
+std::vector<WorkerProblem> LiveState::problems_of(const JobInfo& job) const {
+    std::vector<WorkerProblem> found;
+    if (job.state == JobState::done) return found;
+    const auto add = [&](const WorkerProblem& problem) {
+        if (std::ranges::count(found, problem.code, &WorkerProblem::code) == 0)
+            found.push_back(problem);
+    };
+    for (const auto& worker : workers) {
+        bool would_claim = false;
+        for (const auto& subscription : worker.subscriptions) {
+            if (!is_waiting(job.state) || !subscription.serves(job.queue)) continue;
+            would_claim = true;
+            if (!subscription.error.empty())
+                add({"claims_failing", subscription.error, job.queue, {}, worker.name});
+        }
+        for (const auto& problem : worker.problems) {
+            const bool in_queue = problem.queue.value_or(job.queue) == job.queue;
+            if (problem.job ? problem.job == job.id : would_claim && in_queue) add(problem);
+        }
+    }
+    return found;
+}
+
 LiveState read_live_state(const Target& target) try {
     control::SharedState shared(
         target.database, target.table.name(), target.database.lock_limits(default_lock_timeout));
@@ -113,6 +136,27 @@ Error JobTables::invalid(std::string_view text) const {
     return Error(ErrorCode::invalid_config, text).at(target_.table.name(), "");
 }
 
+// Current heartbeats show that workers do write, as they do on the primary of this standby.
+std::string read_only_reason(const JobTables& tables) {
+    const auto& dialect = tables.target().dialect;
+    if (!std::ranges::all_of(tables.live().workers, &WorkerInfo::unresponsive)) return "";
+    if (const auto select = dialect.read_only(); select && tables.read(*select).rows() > 0)
+        return "this connection's database is read-only";
+    const auto select = dialect.read_only_user();
+    const auto users = select ? tables.read(*select) : db::Result();
+    if (users.rows() == 0) return "";
+    return fmt::format(
+        "the database is read-only for user {}, as whom rowq is connected",
+        as_text(users.at(0, 0)).value_or(""));
+}
+
+std::string own_row_security(const Target& target) {
+    const auto select = target.dialect.row_security(target.table);
+    if (!select) return "";
+    const auto found = read_unless_locked(target.database, std::array{query::bind(*select, {})});
+    return found.front().rows() == 0 ? "" : as_text(found.front().at(0, 0)).value_or("");
+}
+
 TableInfo table_info(const JobTables& tables) {
     const Target& target = tables.target();
     const TableSpec& table = target.table;
@@ -136,7 +180,8 @@ TableInfo table_info(const JobTables& tables) {
         .records_errors = table.records_failures(),
         .has_control_tables = tables.live().available,
         .has_kinds = table.has(Role::kind),
-        .has_unique_keys = table.has(Role::unique_key)};
+        .has_unique_keys = table.has(Role::unique_key),
+        .read_only_reason = read_only_reason(tables)};
 }
 
 std::optional<JobState> read_job_state(const Value& value) {

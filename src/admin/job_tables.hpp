@@ -29,6 +29,8 @@ struct LiveState {
 
     // The pause that applies to a queue, or null.
     [[nodiscard]] const Pause* pause_of(std::string_view queue) const noexcept;
+    // What workers report about the job and, unless it has started, about its queue. One per code.
+    [[nodiscard]] std::vector<WorkerProblem> problems_of(const JobInfo& job) const;
 };
 
 [[nodiscard]] LiveState read_live_state(const Target& target);
@@ -70,6 +72,11 @@ private:
     sql::Catalog dead_letter_catalog_;
     std::vector<sql::JobView> views_; // refer to the members above
 };
+
+// See TableInfo::read_only_reason. A worker cannot report this itself.
+[[nodiscard]] std::string read_only_reason(const JobTables& tables);
+// Describes the policies that may hide rows from the Admin itself. Empty if there are none.
+[[nodiscard]] std::string own_row_security(const Target& target);
 
 [[nodiscard]] TableInfo table_info(const JobTables& tables);
 

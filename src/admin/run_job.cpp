@@ -36,11 +36,12 @@ private:
 
 // False for the reasons that concern other workers, or the time at which they would get to the job.
 bool prevents_claim(const Reason& reason) {
-    constexpr std::array harmless{
-        "ready",         "not_due",      "backing_off",  "undecodable",   "jobs_ahead",
-        "no_worker",     "unknown_kind", "workers_busy", "worker_filter", "behind_partition_key",
-        "claims_failing"};
-    return std::ranges::count(harmless, reason.code) == 0;
+    constexpr std::array obstacles{
+        "cancel_requested", "self_deadlock",    "stuck",           "running",
+        "leased",           "deferred",         "paused",          "concurrency_limited",
+        "rate_limited",     "table_locked",     "database_locked", "row_locked",
+        "key_held",         "behind_fifo_head", "read_only",       "claim_rejected"};
+    return std::ranges::count(obstacles, reason.code) > 0;
 }
 
 std::string not_run_text(const Reason& reason) {

@@ -1,9 +1,14 @@
+#include "base/value_conversions.hpp"
+
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <bit>
+#include <numeric>
+#include <utility>
+#include <vector>
 
 namespace rowq {
 
@@ -66,6 +71,19 @@ std::string shell_word(std::string_view text) {
 // CLI11 takes "++" for the end of a subcommand.
 std::string shell_operand(std::string_view text) {
     return (text.starts_with('-') || text.starts_with('+') ? "-- " : "") + shell_word(text);
+}
+
+std::size_t detail::edit_distance(std::string_view from, std::string_view to) {
+    std::vector<std::size_t> row(to.size() + 1);
+    std::iota(row.begin(), row.end(), std::size_t{0});
+    for (const char letter : from) {
+        std::size_t diagonal = row[0]++;
+        for (std::size_t i = 1; i < row.size(); ++i) {
+            const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0 : 1);
+            diagonal = std::exchange(row[i], std::min({replaced, row[i] + 1, row[i - 1] + 1}));
+        }
+    }
+    return row.back();
 }
 
 } // namespace rowq

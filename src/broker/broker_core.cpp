@@ -467,6 +467,9 @@ Health BrokerCore::health() const {
         }
         if (!one.error.empty())
             problems.push_back(fmt::format("{} cannot claim: {}", one.subscription, one.error));
+        if (!one.settlement_error.empty())
+            problems.push_back(
+                fmt::format("{} cannot settle: {}", one.subscription, one.settlement_error));
     }
     for (const auto& agent : agents_) {
         if (const auto error = agent.error(); !error.empty())

@@ -59,7 +59,13 @@ control::Directives LimitAgent::read_with_directives(control::SharedState& share
         if (access == control::TableAccess::denied) warn_about_privileges();
         next_search_ = now + search_interval;
     }
-    if (!available_) return shared.directives();
+    if (!available_) {
+        set_problems(
+            {{"limits_unreadable",
+              "cannot read rowq_limits, and so ignores new limits: run \"rowq migrate\", or " +
+                  store_.grants()}});
+        return shared.directives();
+    }
     bool denied = false;
     try {
         auto directives = shared.directives(store_.statements().get());
@@ -84,13 +90,18 @@ void LimitAgent::warn_about_privileges() {
 
 void LimitAgent::apply(std::span<const Limit> limits) {
     problem_.reset();
+    std::vector<WorkerProblem> problems;
     for (auto* consumer : consumers_) {
         const auto& queue = consumer->queue();
         const auto selected = admission::select_limits(queue, limits, [&](const std::string& name) {
             return names_.match(consumer->config().queue, name);
         });
-        if (selected.stop_all())
+        if (selected.stop_all()) {
             problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
+            problems.push_back({"limit_unenforceable", selected.problem, consumer->config().queue});
+        }
+        for (const auto& name : selected.closed_queues)
+            problems.push_back({"limit_unenforceable", selected.problem, name});
         if (!consumer->set_limits(selected, store_.statements())) continue;
         if (!selected.closed_queues.empty())
             consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
@@ -100,6 +111,17 @@ void LimitAgent::apply(std::span<const Limit> limits) {
         if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
             consumer->reporter().warn(advice);
     }
+    set_problems(std::move(problems));
+}
+
+void LimitAgent::set_problems(std::vector<WorkerProblem> problems) {
+    const std::lock_guard lock(problems_mutex_);
+    problems_ = std::move(problems);
+}
+
+std::vector<WorkerProblem> LimitAgent::problems() const {
+    const std::lock_guard lock(problems_mutex_);
+    return problems_;
 }
 
 void LimitAgent::check_enforceable() const {
@@ -126,12 +148,9 @@ const consume::Consumer& with_queue_column(const std::vector<consume::Consumer*>
     return found == consumers.end() ? *consumers.front() : **found;
 }
 
-// Heartbeats store only differences between times, so any clock will do.
-Timestamp as_wall_time(runtime::Time time) {
-    return Timestamp(std::chrono::floor<Timestamp::duration>(time.time_since_epoch()));
-}
+using consume::as_wall_time;
 
-WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
+void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
     constexpr std::size_t max_running = 1'000, max_undecodable = 100;
     const auto& table = consumer.queue().table;
     const auto status = consumer.status();
@@ -148,7 +167,9 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
         .undecodable = status.skipped,
         .fair = table.fair(),
         .worker_pool = status.health.worker_pool,
-        .kinds = table.claimed_kinds()};
+        .kinds = table.claimed_kinds(),
+        .where = consumer.config().table.condition(),
+        .outcomes = consumer.reporter().outcomes()};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;
@@ -159,7 +180,11 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
     if (described.running.size() > max_running) described.running.resize(max_running);
     if (described.undecodable.size() > max_undecodable)
         described.undecodable.resize(max_undecodable);
-    return described;
+    for (auto problem : status.problems) {
+        if (!described.all_queues) problem.queue = described.queue;
+        worker.problems.push_back(std::move(problem));
+    }
+    worker.subscriptions.push_back(std::move(described));
 }
 
 } // namespace
@@ -363,15 +388,19 @@ void TableAgent::complete(
 
 // Sends one if its interval has passed, jobs are running or the status has changed.
 void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
+    constexpr std::size_t max_problems = 100;
+    const bool is_due = now >= next_heartbeat_;
+    if (is_due) attempt("check for row-level security", [&](const auto&) { read_row_security(); });
     WorkerInfo worker = identity_;
     worker.stopping = stopping_;
-    for (const auto* consumer : consumers_)
-        worker.subscriptions.push_back(describe_subscription(*consumer));
+    worker.problems = limits_.problems();
+    if (!row_security_.empty()) worker.problems.push_back({"row_security", row_security_});
+    for (const auto* consumer : consumers_) add_subscription(worker, *consumer);
+    if (worker.problems.size() > max_problems) worker.problems.resize(max_problems);
     worker.heartbeat_at = worker.started_at; // a fixed time, to compare statuses
     auto status = control::encode_status(worker);
     const bool runs_jobs = std::ranges::any_of(
         worker.subscriptions, [](const auto& one) { return !one.running.empty(); });
-    const bool is_due = now >= next_heartbeat_;
     if (!is_due && !runs_jobs && status == last_status_) return;
 
     worker.heartbeat_at = as_wall_time(Time::clock::now());
@@ -386,6 +415,14 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     last_status_ = std::move(status);
     // The margin keeps it from missing its tick.
     if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
+}
+
+// A policy causes no error, and can be enabled at any time.
+void TableAgent::read_row_security() {
+    const auto select = queue_.dialect.row_security(queue_.table);
+    if (!select) return;
+    const auto found = query::run_in(queue_.database, statement_limits_)(query::bind(*select, {}));
+    row_security_ = found.rows() == 0 ? "" : as_text(found.at(0, 0)).value_or("");
 }
 
 void TableAgent::collect_counters() {

@@ -66,10 +66,12 @@ public:
     [[nodiscard]] control::Directives read_with_directives(control::SharedState& shared, Time now);
     // Throws `invalid_config` if a subscription cannot enforce one of its limits.
     void check_enforceable() const;
+    [[nodiscard]] std::vector<WorkerProblem> problems() const; // thread safe
 
 private:
     void apply(std::span<const Limit> limits);
     void warn_about_privileges();
+    void set_problems(std::vector<WorkerProblem> problems);
 
     std::span<consume::Consumer* const> consumers_;
     QueueNames& names_;
@@ -78,6 +80,8 @@ private:
     bool warned_ = false;
     Time next_search_{};
     std::optional<Error> problem_;
+    mutable std::mutex problems_mutex_;
+    std::vector<WorkerProblem> problems_;
 };
 
 // Runs five services, so that a statement or an observer that blocks one delays no other. They read
@@ -125,6 +129,7 @@ private:
     void complete(const control::CancelRequest& request, const control::SharedState& tables);
     void send_heartbeat(const control::SharedState& tables, Time now);
     void collect_counters();
+    void read_row_security();
     [[nodiscard]] Time prune(Time now);
 
     // The next of the times that are `phase` after the start and whole intervals apart. Different
@@ -167,6 +172,7 @@ private:
     std::string last_status_; // of the last heartbeat, without its times
     control::CountersByQueue unreported_;
     Time next_heartbeat_{};
+    std::string row_security_; // the policies that restrict this process, if any
 
     // For pruning_.
     Time next_pruning_{};

@@ -116,7 +116,6 @@ private:
 
     const sql::AdvisoryPlan& plan_ = std::get<sql::AdvisoryPlan>(queue_.plan.claim);
     InFlightLocks in_flight_{cursor_};
-    SkippedRows skipped_{queue_, callbacks_.error};
     std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
 };
 

@@ -7,6 +7,7 @@
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/queue.hpp"
 #include "claim/settle/effects.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/handler_transaction.hpp"
 #include "runtime/service.hpp"
 
@@ -190,13 +191,16 @@ public:
     // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}
 
+    [[nodiscard]] const SkippedRows& skipped_rows() const noexcept { return skipped_; }
+
 protected:
     using Scan = SharedClaimCursor::Scan;
 
     const Queue& queue_;
     const ClaimCallbacks callbacks_;
     SharedClaimCursor cursor_;
-    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
+    SkippedRows skipped_{queue_, callbacks_.error}; // for claims that write
+    std::optional<RoundRobinCursor> group_cursor_;  // for subscriptions to all FIFO groups
 };
 
 // Returns the implementation for the queue's claim strategy and database, one of those below.

@@ -48,7 +48,6 @@ public:
     void abandon() noexcept final;
 
 protected:
-    SkippedRows skipped_{queue_, callbacks_.error};
     InFlightLocks in_flight_{cursor_};       // for file locks
     const std::unique_ptr<LeaseSet> leases_; // null for file locks
 

@@ -76,7 +76,7 @@ bool SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     last_retry_at_ = std::max<Time>(now + retry_delay, last_retry_at_ + retry_spacing);
     auto& entry = entries_[id];
     entry.retry_at = last_retry_at_;
-    if (!cause || std::exchange(entry.reported, true)) return false;
+    if (!cause || !std::exchange(entry.error, cause->what()).empty()) return false;
     lock.unlock();
     const auto text = "the row cannot be claimed and is skipped for now: " + cause->text();
     if (report_) report_(queue_.located(Error(cause->code(), text, cause->details()), id));
@@ -92,6 +92,19 @@ std::vector<Id> SkippedRows::ids() const {
         if (entry.retry_at > now) skipped.push_back(id);
     }
     return skipped;
+}
+
+std::map<Id, std::string> SkippedRows::reasons(std::size_t limit) const {
+    const auto since = Time::clock::now() - std::chrono::seconds(5); // a retry waits for a poll
+    const std::lock_guard lock(mutex_);
+    std::map<Id, std::string> found;
+    for (const auto& [id, entry] : entries_) {
+        if (found.size() == limit || last_retry_at_ <= since) break;
+        if (entry.retry_at > since)
+            found[id] =
+                entry.error.empty() ? "a trigger or policy ignores the update" : entry.error;
+    }
+    return found;
 }
 
 void SkippedRows::exclude_from(Inputs& inputs) const {

@@ -30,6 +30,8 @@ public:
     // The rows to skip now.
     [[nodiscard]] std::vector<Id> ids() const;
     [[nodiscard]] bool empty() const;
+    // Some of the rows that are skipped or were until a moment ago, and why.
+    [[nodiscard]] std::map<Id, std::string> reasons(std::size_t limit) const;
 
     // Adds the skipped rows to those that a statement excludes.
     void exclude_from(Inputs& inputs) const;
@@ -38,7 +40,7 @@ private:
     using Time = std::chrono::steady_clock::time_point;
     struct Entry {
         Time retry_at;
-        bool reported = false;
+        std::string error; // empty until one has been reported
     };
 
     const Queue& queue_;

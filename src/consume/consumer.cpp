@@ -532,6 +532,12 @@ Consumer::Status Consumer::status() const {
         {},
         delivery_history_.skipped()};
     auto& health = status.health;
+    health.settlement_error = delivery_history_.settlement_error();
+    constexpr std::size_t max_jobs = 50;
+    for (const auto& [id, error] : delivery_history_.rejections(max_jobs))
+        status.problems.push_back({"settlement_rejected", error, {}, id});
+    for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
+        status.problems.push_back({"claim_rejected", error, {}, id});
     const std::lock_guard lock(mutex_);
     status.started = scheduler_.jobs().started();
     health.busy = inbox_ == nullptr ? health.workers - scheduler_.startable_tasks()

@@ -113,6 +113,7 @@ public:
         bool blocked = false;          // no job can start until a stuck one ends
         std::size_t pool_size = 0;     // of its shared pool, if any
         std::size_t stuck_workers = 0; // its busy workers, if all its jobs are stuck
+        std::vector<WorkerProblem> problems = {};
     };
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }

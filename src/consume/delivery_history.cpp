@@ -22,6 +22,10 @@ bool is_caused_by_job(const Error& failure, const Decision& decision) {
     return !lost || decision.reason == Decision::Reason::timed_out;
 }
 
+// Another process may finish the job, so a rejection is not remembered for ever.
+constexpr std::chrono::minutes rejection_retention{15};
+constexpr std::size_t max_rejections = 10'000;
+
 } // namespace
 
 bool keeps_place(const Decision& decision, const TableSpec& table) noexcept {
@@ -38,6 +42,7 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
     const bool custom_sql =
         outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
     if (counts_in_memory_ && failure == nullptr) update_attempt_count(job);
+    if (outcome && (failure != nullptr || has_rejections_)) track_rejection(job, failure);
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
 
     std::unique_lock lock(mutex_);
@@ -56,6 +61,40 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
             "check its handler, its dead letter and any custom SQL",
             rowq::to_string(job.id())),
         &job);
+}
+
+// A rejection stays with its job while that is postponed or dead, until a later run is settled.
+void DeliveryHistory::track_rejection(const Job& job, const Error* failure) {
+    const std::lock_guard lock(mutex_);
+    const auto now = Time::clock::now();
+    if (failure == nullptr) {
+        if (job.ran()) rejections_.erase(job.id());
+        if (job.decision().outcome == ack()) last_rejection_.error.clear();
+        if (now - last_rejection_.at > rejection_retention) rejections_.clear();
+    } else if (is_caused_by_job(*failure, {}) && failure->code() != ErrorCode::closed) {
+        if (rejections_.size() == max_rejections) rejections_.erase(rejections_.begin());
+        rejections_[job.id()] = last_rejection_ = {failure->what(), now, job.fingerprint()};
+    }
+    has_rejections_ = !rejections_.empty() || !last_rejection_.error.empty();
+}
+
+std::map<Id, std::string> DeliveryHistory::rejections(std::size_t limit) const {
+    const std::lock_guard lock(mutex_);
+    const auto since = Time::clock::now() - rejection_retention;
+    std::multimap<Time, const Id*> latest;
+    for (const auto& [id, rejection] : rejections_) {
+        if (rejection.at > since) latest.emplace(rejection.at, &id);
+        if (latest.size() > limit) latest.erase(latest.begin());
+    }
+    std::map<Id, std::string> errors;
+    for (const auto& [time, id] : latest) errors[*id] = rejections_.at(*id).error;
+    return errors;
+}
+
+std::string DeliveryHistory::settlement_error() const {
+    const std::lock_guard lock(mutex_);
+    const auto age = Time::clock::now() - last_rejection_.at;
+    return age < std::chrono::minutes(1) + queue_.lease ? last_rejection_.error : "";
 }
 
 // Updates the job's history. Returns whether the job may be due again without any backoff.
@@ -196,12 +235,16 @@ std::optional<PendingOutcome> DeliveryHistory::take_pending_outcome(const Job& j
 }
 
 DeliveryHistory::History DeliveryHistory::take_history(const Job& job) {
-    if (!active_) return {};
+    if (!active_ && !has_rejections_) return {};
     const std::lock_guard lock(mutex_);
     if (backoff_.excludes(job.id())) return {.excluded = true};
+    const auto found = rejections_.find(job.id());
+    const bool was_rejected =
+        found != rejections_.end() && found->second.fingerprint == job.fingerprint();
     return {
         .settlement_was_rejected = backoff_.take_rejection(job.id()),
-        .min_attempt = backoff_.min_attempt(job.id(), job.fingerprint())};
+        .min_attempt = backoff_.min_attempt(job.id(), job.fingerprint()),
+        .rejection = was_rejected ? found->second.error : ""};
 }
 
 bool DeliveryHistory::update_exclusions(Time now, admission::Exclusions& exclusions) {

@@ -57,9 +57,14 @@ public:
         bool excluded = false; // taken by a claim that began before the job was delayed or skipped
         bool settlement_was_rejected = false;
         int min_attempt = 0;
+        std::string rejection = {}; // the error, if the settlement of its last run was rejected
     };
     // Call once per delivery, before it runs.
     [[nodiscard]] History take_history(const Job& job);
+
+    // The latest jobs whose settlement the database has rejected, and its errors.
+    [[nodiscard]] std::map<Id, std::string> rejections(std::size_t limit) const;
+    [[nodiscard]] std::string settlement_error() const; // see SubscriptionHealth
 
     // Adds the jobs and partition keys that claims must leave out. Returns whether an exclusion has
     // ended.
@@ -69,6 +74,13 @@ public:
     [[nodiscard]] bool has_delayed() const;
 
 private:
+    struct Rejection {
+        std::string error;
+        Time at;
+        std::size_t fingerprint = 0;
+    };
+
+    void track_rejection(const Job& job, const Error* failure);
     [[nodiscard]] bool record_locked(
         const Job& job, const Error* failure, bool custom_sql, Time now);
     void update_attempt_count(const Job& job);
@@ -86,6 +98,9 @@ private:
     RedeliveryBackoff backoff_;
     std::shared_ptr<const query::ExcludedIds> excluded_;
     std::atomic<bool> active_ = false; // false: backoff_ is empty
+    std::map<Id, Rejection> rejections_;
+    Rejection last_rejection_; // since the last ack
+    std::atomic<bool> has_rejections_ = false;
 };
 
 } // namespace rowq::detail::consume

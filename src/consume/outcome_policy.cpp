@@ -128,19 +128,24 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
         return decision;
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
-    if (has_no_attempt_left(job, attempt))
+    if (has_no_attempt_left(job, attempt)) {
+        const auto why = history.rejection.empty()
+                             ? "max_attempts is used up, and the last attempt left no outcome: it "
+                               "may have crashed, lost its claim or had its settlement rejected"
+                             : "max_attempts is used up: " + history.rejection;
         return not_run(
-            with_failure(
-                {dead_letter()}, job, attempt - 1,
-                "max_attempts is used up; the last attempt may have crashed or lost its claim"),
-            "the job was not run, because max_attempts is used up; crashes also use attempts");
+            with_failure({dead_letter()}, job, attempt - 1, why),
+            "the job was not run, because " + why);
+    }
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
-        const auto outcome =
-            policies_.of(job.content).after_failure(job.attempt(), random_jitter());
+        auto decision = without_running(
+            job, policies_.of(job.content).after_failure(job.attempt(), random_jitter()));
+        if (!history.rejection.empty())
+            decision = with_failure(decision, job, std::max(attempt - 1, 1), history.rejection);
         return not_run(
-            without_running(job, outcome), "the database rejected the job's last settlement, "
-                                           "so the job was postponed without being run");
+            decision, "the database rejected the job's last settlement, "
+                      "so the job was postponed without being run");
     }
     if (attempt > job.attempt()) job.override_attempt(attempt);
     return std::nullopt;

@@ -13,6 +13,7 @@ void Reporter::report(Event event, const Job* job) const {
         event.job_id = &job->id();
         event.job_kind = job->content.kind;
         event.attempt = job->attempt();
+        if (event.kind == Event::Kind::settled && event.outcome) note_outcome(*event.outcome, *job);
     }
     if (job != nullptr && job->ran()) {
         event.wait_time = job->wait_time();
@@ -40,6 +41,23 @@ void Reporter::count(const Event& event) const {
 control::Counters Reporter::take_counters() const {
     const std::lock_guard lock(mutex_);
     return std::exchange(counters_, {});
+}
+
+void Reporter::note_outcome(Outcome outcome, const Job& job) const {
+    const std::lock_guard lock(mutex_);
+    if (is_retry(outcome) || outcome == dead_letter()) {
+        ++outcomes_.failures;
+        outcomes_.failed_job = job.id();
+        outcomes_.failed_at = as_wall_time(Job::Time::clock::now());
+    } else if (job.ran()) {
+        const auto run = std::chrono::floor<std::chrono::milliseconds>(job.run_time());
+        outcomes_ = {as_wall_time(job.started_at() + run), std::max(outcomes_.longest_run, run)};
+    }
+}
+
+RecentOutcomes Reporter::outcomes() const {
+    const std::lock_guard lock(mutex_);
+    return outcomes_;
 }
 
 void Reporter::warn(std::string_view text, const Job* job) const {

@@ -14,6 +14,11 @@
 
 namespace rowq::detail::consume {
 
+// Heartbeats store only differences between times, so any clock will do for them.
+[[nodiscard]] inline Timestamp as_wall_time(Job::Time time) {
+    return Timestamp(std::chrono::floor<Timestamp::duration>(time.time_since_epoch()));
+}
+
 // Adds the table and subscription names to events and errors. Thread safe. Never call it with a
 // lock held, because the observer may call back into the broker.
 class Reporter {
@@ -22,6 +27,8 @@ public:
         : observer_(observer), queue_(queue) {}
 
     void report(Event event, const Job* job = nullptr) const;
+    // Its times are those of as_wall_time().
+    [[nodiscard]] RecentOutcomes outcomes() const;
     void warn(std::string_view text, const Job* job = nullptr) const;
     void report_error(const Error& error, int attempt = 0) const;
 
@@ -36,9 +43,12 @@ public:
 private:
     void count(const Event& event) const;
 
+    void note_outcome(Outcome outcome, const Job& job) const;
+
     Observer& observer_;
     const claim::Queue& queue_;
-    mutable std::mutex mutex_; // guards counters_
+    mutable std::mutex mutex_; // guards what follows
+    mutable RecentOutcomes outcomes_;
     mutable control::Counters counters_;
 };
 

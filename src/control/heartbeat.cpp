@@ -42,10 +42,55 @@ std::int64_t age_in_ms(Timestamp time, Timestamp now) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(now - time).count();
 }
 
+constexpr std::int64_t century_in_ms = 3'155'760'000'000;
+
 Timestamp time_of_age(const json& object, Timestamp now) {
-    constexpr std::int64_t century_in_ms = 3'155'760'000'000;
     const auto age = object.contains("age_ms") ? required_integer(object["age_ms"]) : 0;
     return now - std::chrono::milliseconds(std::clamp<std::int64_t>(age, 0, century_in_ms));
+}
+
+json outcomes_to_json(const RecentOutcomes& outcomes, Timestamp now) {
+    json object;
+    if (outcomes.succeeded_at)
+        object["success"] = {
+            {"age_ms", age_in_ms(*outcomes.succeeded_at, now)},
+            {"longest_ms", outcomes.longest_run.count()}};
+    if (outcomes.failed_job)
+        object["failure"] = {
+            {"age_ms", age_in_ms(outcomes.failed_at, now)},
+            {"id", id_to_json(*outcomes.failed_job)},
+            {"count", std::min<std::size_t>(outcomes.failures, INT32_MAX)}};
+    return object;
+}
+
+RecentOutcomes outcomes_from_json(const json& object, Timestamp now) {
+    RecentOutcomes outcomes;
+    if (const auto success = object.find("success"); success != object.end()) {
+        outcomes.succeeded_at = time_of_age(*success, now);
+        outcomes.longest_run = std::chrono::milliseconds(
+            required_integer(success->at("longest_ms"), 0, century_in_ms));
+    }
+    if (const auto failure = object.find("failure"); failure != object.end()) {
+        outcomes.failed_at = time_of_age(*failure, now);
+        outcomes.failed_job = id_from_json(failure->at("id"));
+        outcomes.failures =
+            static_cast<std::size_t>(required_integer(failure->at("count"), 0, INT32_MAX));
+    }
+    return outcomes;
+}
+
+json problem_to_json(const WorkerProblem& problem) {
+    json object{{"code", problem.code}, {"message", problem.message}};
+    if (problem.queue) object["queue"] = *problem.queue;
+    if (problem.job) object["job"] = id_to_json(*problem.job);
+    return object;
+}
+
+WorkerProblem problem_from_json(const json& object, const std::string& worker) {
+    WorkerProblem problem{object.value("code", ""), object.value("message", ""), {}, {}, worker};
+    if (object.contains("queue")) problem.queue = object["queue"].get<std::string>();
+    if (object.contains("job")) problem.job = id_from_json(object["job"]);
+    return problem;
 }
 
 // Leaves out default values, because a broker may have thousands of subscriptions.
@@ -68,6 +113,8 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("filter", one.filter);
     put("kinds", one.kinds);
     put("error", one.error);
+    put("where", one.where);
+    put("outcomes", outcomes_to_json(one.outcomes, now));
     for (const auto& id : one.undecodable) object["undecodable"].push_back(id_to_json(id));
     for (const auto& job : one.running) {
         json entry{{"id", id_to_json(job.id)}, {"age_ms", age_in_ms(job.started_at, now)}};
@@ -102,6 +149,8 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("filter", one.filter);
     get("kinds", one.kinds);
     get("error", one.error);
+    get("where", one.where);
+    if (object.contains("outcomes")) one.outcomes = outcomes_from_json(object["outcomes"], now);
     for (const auto& id : array_member(object, "undecodable"))
         one.undecodable.push_back(id_from_json(id));
     for (const auto& job : array_member(object, "running"))
@@ -119,12 +168,14 @@ std::string encode_status(const WorkerInfo& worker) {
         {"stopping", worker.stopping}};
     for (const auto& one : worker.subscriptions)
         status["subscriptions"].push_back(subscription_to_json(one, worker.heartbeat_at));
+    for (const auto& one : worker.problems) status["problems"].push_back(problem_to_json(one));
     return status.dump(-1, ' ', true, json::error_handler_t::replace);
 }
 
 void decode_status(std::string_view status, WorkerInfo& worker) {
     const auto reject = [&] {
         worker.subscriptions.clear();
+        worker.problems.clear();
         worker.error = "its status in rowq_workers is malformed, too large or nested too deeply";
     };
     worker.started_at = worker.heartbeat_at;
@@ -135,6 +186,8 @@ void decode_status(std::string_view status, WorkerInfo& worker) {
         worker.stopping = object->value("stopping", false);
         for (const auto& one : array_member(*object, "subscriptions"))
             worker.subscriptions.push_back(subscription_from_json(one, worker.heartbeat_at));
+        for (const auto& one : array_member(*object, "problems"))
+            worker.problems.push_back(problem_from_json(one, worker.name));
     } catch (const json::exception&) {
         reject();
     } catch (const MalformedStatus&) {

@@ -324,7 +324,9 @@ std::vector<WorkerInfo> SharedState::workers() {
         worker.version = text_at(rows, i, 2);
         worker.heartbeat_at = time_at(rows, i, 4);
         decode_status(text_at(rows, i, 3), worker);
-        if (std::chrono::milliseconds(integer_at(rows, i, 5)) <= heartbeat_interval) continue;
+        const std::chrono::milliseconds age(integer_at(rows, i, 5));
+        worker.unresponsive = age > heartbeat_interval + 2 * sync_interval;
+        if (age <= heartbeat_interval) continue;
         for (auto& subscription : worker.subscriptions) subscription.running.clear();
     }
     return found;

@@ -146,6 +146,9 @@ struct Server {
     bool shares_sessions = false;  // behind a transaction-pooling proxy
     bool takes_named_locks = true; // false: advisory lock functions do not really lock
     bool notifies = true;
+    // How the connection is protected. A `local` one does not leave the host.
+    enum class Transport : std::uint8_t { local, verified_tls, unverified_tls, plaintext };
+    Transport transport = Transport::local;
 };
 
 // Thread safe. Must outlive all connections acquired from it.

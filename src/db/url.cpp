@@ -112,6 +112,12 @@ std::string redacted_query(std::string_view query) {
 
 } // namespace
 
+bool is_local_host(std::string_view name) noexcept {
+    return name.empty() || name.starts_with('/') || name.starts_with('@') || name == "localhost" ||
+           name == "::1" ||
+           (name.starts_with("127.") && name.find_first_not_of("0123456789.") == name.npos);
+}
+
 std::string percent_decoded(std::string_view text) {
     std::string result;
     for (std::size_t i = 0; i < text.size(); ++i) {

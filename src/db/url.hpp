@@ -32,6 +32,9 @@ struct UrlHost {
 };
 [[nodiscard]] std::vector<UrlHost> hosts_of(std::string_view url);
 
+// Whether a host's name is that of a Unix socket or a loopback address.
+[[nodiscard]] bool is_local_host(std::string_view name) noexcept;
+
 // Decodes %XX sequences. A % without two hexadecimal digits stays as it is.
 [[nodiscard]] std::string percent_decoded(std::string_view text);
 

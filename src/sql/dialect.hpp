@@ -158,6 +158,13 @@ public:
 
     // Returns a row if the server is read-only. Empty for a database without a server.
     [[nodiscard]] virtual std::optional<Statement> read_only() const { return {}; }
+    // Selects a user with an open session of rowq whose new sessions are read-only, if there is one.
+    [[nodiscard]] virtual std::optional<Statement> read_only_user() const { return {}; }
+
+    // Selects a sentence about the policies that may hide rows from this session, if there are any.
+    [[nodiscard]] virtual std::optional<Statement> row_security(const TableSpec&) const {
+        return {};
+    }
 
     // Updates the table's planner statistics if they describe a nearly empty table that has since
     // filled up. Empty if the database's plans do not depend on that.

@@ -1,5 +1,8 @@
 #include "sql/doctor.hpp"
 
+#include "sql/schedules.hpp"
+#include "sql/unique_keys.hpp"
+
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -45,16 +48,54 @@ std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t)
         "EXPLAIN DELETE FROM " + t.name + " WHERE false"};
 }
 
-std::vector<std::string> control_privilege_tests(db::Kind kind, const ControlSql& control) {
-    std::vector<std::string> tests;
-    if (kind == db::Kind::sqlite) return tests;
-    for (const auto table : {workers_table, counters_table}) {
-        const auto name = control.qualified(table);
-        tests.push_back("EXPLAIN INSERT INTO " + name + " SELECT * FROM " + name + " WHERE false");
-        tests.push_back("EXPLAIN UPDATE " + name + " SET table_name = table_name WHERE false");
-        tests.push_back("EXPLAIN DELETE FROM " + name + " WHERE false");
-    }
-    return tests;
+std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const ControlSql& control) {
+    using Verbs = std::vector<std::string>;
+    std::vector<FeaturePrivilege> all;
+    std::string_view feature;
+    std::string in_use;
+    const auto need_on = [&](const std::string& table, const std::string& column,
+                             const Verbs& verbs) {
+        const auto select = "SELECT " + column + " FROM " + table;
+        for (const auto& verb : verbs) {
+            const auto test =
+                verb == "SELECT"   ? select
+                : verb == "INSERT" ? "INSERT INTO " + table + " (" + column + ") " + select
+                : verb == "UPDATE" ? "UPDATE " + table + " SET " + column + " = " + column
+                                   : "DELETE FROM " + table;
+            all.push_back(
+                {feature, "GRANT " + verb + " ON " + table, "EXPLAIN " + test + " WHERE false",
+                 in_use});
+        }
+    };
+    const auto need = [&](std::string_view table, const Verbs& verbs) {
+        need_on(control.qualified(table), "table_name", verbs);
+    };
+    const auto begin = [&](std::string_view name, std::string_view definitions = {}) {
+        feature = name;
+        in_use = definitions.empty()
+                     ? ""
+                     : "SELECT 1 FROM " + control.qualified(definitions) +
+                           " WHERE table_name = " + control.job_table_key() + " LIMIT 1";
+        if (!definitions.empty()) need(definitions, {"SELECT"});
+    };
+    const Verbs every{"SELECT", "INSERT", "UPDATE", "DELETE"};
+
+    begin("heartbeats");
+    need(workers_table, every);
+    need(counters_table, every);
+    begin("pauses and cancels");
+    need(pauses_table, {"SELECT"});
+    need(requests_table, {"SELECT", "DELETE"});
+    begin("limits", limits_table);
+    need(limit_usage_table, every);
+    begin("schedules", schedules_table);
+    need(schedules_table, {"UPDATE"});
+    if (t.has(Role::payload)) need_on(t.name, t.column(Role::payload), {"INSERT"});
+    if (!t.has(Role::unique_key)) return all;
+    begin("unique jobs");
+    need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});
+    need(unique_keys_table, {"SELECT", "DELETE"});
+    return all;
 }
 
 const Statement& head_query(const QueuePlan& plan) {

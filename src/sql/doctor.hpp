@@ -160,9 +160,15 @@ public:
 // Statements without effect that all fail if the user may neither update nor delete jobs.
 [[nodiscard]] std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t);
 
-// Statements without effect that fail unless the user may write heartbeats and counters.
-[[nodiscard]] std::vector<std::string> control_privilege_tests(
-    db::Kind kind, const ControlSql& control);
+// A privilege that workers need for a feature.
+struct FeaturePrivilege {
+    std::string_view feature;
+    std::string grant;       // without "TO user"
+    std::string test;        // has no effect, and fails without the privilege
+    std::string in_use = {}; // selects a row if the feature is in use; empty: it always is
+};
+[[nodiscard]] std::vector<FeaturePrivilege> feature_privileges(
+    const TableSql& t, const ControlSql& control);
 
 // The statement with which a claim finds its jobs, starting at the head of the queue.
 [[nodiscard]] const Statement& head_query(const QueuePlan& plan);

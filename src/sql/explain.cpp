@@ -46,6 +46,13 @@ Statement select_keys(const TableSql& t, std::span<const Id> ids) {
         id_among(t, ids));
 }
 
+Statement select_due_times(const TableSql& t, std::span<const Id> ids) {
+    return t.statement(
+        "SELECT " + t.id + ", " + queue_of_job(t) + ", " + column_if_present(t, Role::due_at) +
+        ", " + column_if_present(t, Role::created_at) + " FROM " + t.name + " WHERE " +
+        id_among(t, ids));
+}
+
 Statement count_rows_up_to_limit(const TableSql& t) {
     return t.statement(
         "SELECT count(*) FROM (SELECT 1 FROM " + t.name + " LIMIT " + Parameter::limit +

@@ -20,6 +20,9 @@ namespace rowq::detail::sql {
 // Selects the id, lock key and partition key of the rows with these ids; see id_among().
 [[nodiscard]] Statement select_keys(const TableSql& t, std::span<const Id> ids);
 
+// Selects the id, queue, due_at and created_at of the rows with these ids.
+[[nodiscard]] Statement select_due_times(const TableSql& t, std::span<const Id> ids);
+
 // Counts the table's rows up to Parameter::limit.
 [[nodiscard]] Statement count_rows_up_to_limit(const TableSql& t);
 

@@ -179,6 +179,7 @@ DoctorReport Examination::finish() && {
 
 // Text from other sessions may be in any encoding, and JSON needs UTF-8.
 void Examination::add(Finding finding) {
+    finding.message = printable(finding.message);
     for (auto& fact : finding.evidence) fact.second = printable(fact.second);
     const auto same = [&](const Finding& other) {
         return other.message == finding.message && other.evidence == finding.evidence;
@@ -284,6 +285,11 @@ std::optional<std::string> Examination::largest_queue() try {
     return largest == queues.end() ? std::nullopt : std::optional(largest->queue);
 } catch (const Error&) {
     return std::nullopt;
+}
+
+Evidence about_queue(const std::string& queue, Evidence facts) {
+    if (!queue.empty()) facts.insert(facts.begin(), {"queue", queue});
+    return facts;
 }
 
 std::string age_text(std::chrono::microseconds age) {

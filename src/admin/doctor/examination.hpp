@@ -109,6 +109,7 @@ public:
 
     [[nodiscard]] const DoctorOptions& options() const noexcept { return options_; }
     [[nodiscard]] db::Database& database() const noexcept { return *database_; }
+    [[nodiscard]] const Source& source() const noexcept { return source_; }
     [[nodiscard]] const sql::DoctorSql& queries() const;
     [[nodiscard]] db::Result read(const std::string& text) const;
     // Runs a statement, and returns false if the user lacks a privilege for it.
@@ -170,6 +171,7 @@ void check_locked_rows(Examination& exam);
 void check_read_only_server(Examination& exam);
 void check_cluster(Examination& exam);
 void check_pooler(Examination& exam);
+void check_transport(Examination& exam);
 void check_clock(Examination& exam);
 void check_session_timeouts(Examination& exam);
 void check_session_visibility(Examination& exam);
@@ -177,11 +179,18 @@ void check_sqlite_wal(Examination& exam);
 
 // worker_checks.cpp: the control tables, and what they say about queues and workers.
 void check_control_tables(Examination& exam);
+void check_feature_privileges(Examination& exam);
 void check_registration(Examination& exam);
 void check_workers(Examination& exam);
 void check_pauses(Examination& exam);
 void check_schedules(Examination& exam);
 void check_fifo_groups(Examination& exam);
+
+// progress.cpp: whether jobs get done, whatever the cause may be.
+void check_progress(Examination& exam);
+
+// Puts the queue first, unless it has no name because the table has no queue column.
+[[nodiscard]] Evidence about_queue(const std::string& queue, Evidence facts);
 
 // Reports the findings of a startup check under one code. Throws the error of a statement that
 // failed for a reason other than the table's definition.

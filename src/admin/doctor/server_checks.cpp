@@ -61,6 +61,23 @@ void check_pooler(Examination& exam) {
          "connect workers directly, or use session pooling (PgBouncer: pool_mode = session)"});
 }
 
+void check_transport(Examination& exam) {
+    using enum db::Server::Transport;
+    const auto server = exam.database().server();
+    if (server.transport == local || server.transport == verified_tls) return;
+    exam.add(
+        {"unverified_tls",
+         Severity::warning,
+         fmt::format(
+             "the connection to a remote server {}, so an attacker on the network can read and add jobs",
+             server.transport == plaintext ? "does not use TLS"
+                                           : "uses TLS without verifying the server's identity"),
+         {{"database", exam.database().name()}},
+         server.kind == db::Kind::postgres
+             ? "add sslmode=verify-full and sslrootcert=FILE to the connection URL"
+             : "add ssl_mode=verified, and for a private CA ssl_ca=FILE, to the connection URL"});
+}
+
 // Only a warning, because workers may run on other hosts or use the database's clock.
 void check_clock(Examination& exam) {
     for (const auto& skew : exam.subscription().checks().check_clock(Clock()))

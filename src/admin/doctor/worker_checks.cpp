@@ -1,5 +1,6 @@
 // Checks the control tables, and what they say about queues and workers.
 #include "admin/doctor/examination.hpp"
+#include "admin/explain/explain.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
@@ -12,6 +13,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <stdexcept>
 
 namespace rowq::detail::admin {
@@ -20,12 +23,6 @@ namespace {
 
 // The queues with dead jobs that are searched for blocked FIFO groups, with one query each.
 constexpr std::size_t max_fifo_queues = 50;
-
-// A table without a queue column has one queue without a name.
-Evidence about_queue(const std::string& queue, Evidence facts) {
-    if (!queue.empty()) facts.insert(facts.begin(), {"queue", queue});
-    return facts;
-}
 
 // Without this option, a pasted command would change a job or queue of the default table.
 std::string table_option(const Examination& exam) {
@@ -44,17 +41,58 @@ const LiveState& require_live_state(Examination& exam) {
     return live;
 }
 
-bool may_send_heartbeats(const Examination& exam, const control::Schema& schema) {
-    const auto tests = sql::control_privilege_tests(exam.database().kind(), schema.statements());
-    return std::ranges::all_of(tests, [&](const auto& test) { return exam.is_permitted(test); });
+// A user who may not read a feature's definitions counts as needing it. Outdated control tables may
+// lack the feature altogether.
+bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed) try {
+    return !exam.is_permitted(needed.test) &&
+           (needed.in_use.empty() || !exam.is_permitted(needed.in_use) ||
+            exam.read(needed.in_use).rows() > 0);
+} catch (const Error& error) {
+    if (error.code() != ErrorCode::schema && error.cause() != ErrorCause::read_only) throw;
+    return false;
 }
 
-// Jobs in a dead-letter queue look due, but no worker is meant to run them.
-bool is_dead_letter(const LiveState& live, const std::string& queue) {
-    return !queue.empty() && std::ranges::any_of(live.workers, [&](const WorkerInfo& worker) {
-        return std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) >
-               0;
-    });
+// A job that has been finished or deleted since is no problem any more.
+bool is_current(const JobTables& tables, const WorkerProblem& problem) {
+    if (!problem.job) return true;
+    const auto job = find_job_summary(tables, *problem.job);
+    return job && job->state != JobState::done && job->state != JobState::cancelled;
+}
+
+void report_worker_problems(Examination& exam) {
+    struct Meaning {
+        std::string_view code;
+        Severity severity;
+        const char* message;
+    };
+    constexpr std::array<Meaning, 5> meanings{
+        {{"settlement_rejected", Severity::error,
+          "the database rejects a job's outcome, so the job runs again even if it succeeded"},
+         {"claim_rejected", Severity::error,
+          "the database rejects a job's claim, so it cannot run"},
+         {"limit_unenforceable", Severity::error,
+          "a worker cannot enforce a limit, so it starts no job of that queue"},
+         {"limits_unreadable", Severity::warning, "a worker would ignore a new limit"},
+         {"row_security", Severity::info, "a worker may not see every job"}}};
+    const JobTables tables(exam.target());
+    for (const auto& [code, severity, message] : meanings) {
+        int reported = 0;
+        for (const auto& worker : tables.live().workers) {
+            for (const auto& problem : worker.problems) {
+                if (problem.code != code || reported == sql::threshold::findings ||
+                    !is_current(tables, problem))
+                    continue;
+                auto evidence = about_queue(
+                    problem.queue.value_or(""),
+                    {{"worker", worker.name}, {"error", problem.message}});
+                if (problem.job) evidence.emplace_back("job", rowq::to_string(*problem.job));
+                exam.add(
+                    {problem.code, severity, message, evidence,
+                     severity == Severity::info ? "" : "remove the cause of the error"});
+                ++reported;
+            }
+        }
+    }
 }
 
 void check_subscription(
@@ -120,7 +158,6 @@ void check_control_tables(Examination& exam) {
     const auto is_missing = [&](const sql::Migration& step) {
         return schema.locate(step.table) == control::TableAccess::missing;
     };
-    const auto access = schema.locate(sql::counters_table);
     if (std::ranges::any_of(schema.statements().migrations(), is_missing)) {
         const bool none = schema.locate(sql::migrations_table) == control::TableAccess::missing;
         exam.add(
@@ -131,14 +168,27 @@ void check_control_tables(Examination& exam) {
                  none ? "missing or hidden from this user" : "outdated"),
              {},
              control::command_for("migrate", table)});
-    } else if (access == control::TableAccess::denied || !may_send_heartbeats(exam, schema)) {
+    }
+}
+
+// MySQL hides the tables on which a user has no privilege, so one visible table stands for all.
+void check_feature_privileges(Examination& exam) {
+    if (exam.database().kind() == db::Kind::sqlite) return;
+    exam.require_table();
+    control::Schema schema(exam.database(), exam.described().table.name());
+    const auto is_missing = [&](const sql::Migration& step) {
+        return schema.locate(step.table) == control::TableAccess::missing;
+    };
+    if (std::ranges::all_of(schema.statements().migrations(), is_missing)) return;
+    std::map<std::string_view, std::vector<std::string>> grants;
+    for (const auto& needed : sql::feature_privileges(exam.described(), schema.statements())) {
+        if (lacks_privilege(exam, needed)) grants[needed.feature].push_back(needed.grant);
+    }
+    for (const auto& [feature, missing] : grants)
         exam.add_missing_privileges(
             Severity::warning,
-            access == control::TableAccess::denied
-                ? "the database user may not read the control tables, so its workers ignore pause and cancel"
-                : "the database user may not write the control tables, so its workers would not be listed",
-            schema.statements().grant_shared_state());
-    }
+            fmt::format("the database user lacks privileges that workers need for {}", feature),
+            "for this user: " + sql::joined(missing, "; "));
 }
 
 void check_registration(Examination& exam) {
@@ -165,28 +215,7 @@ void check_workers(Examination& exam) {
         for (const auto& subscription : worker.subscriptions)
             check_subscription(exam, worker, subscription);
     }
-    const auto& stats = exam.stats();
-    if (stats.more_queues) exam.skip("the table has more queues than can be examined quickly");
-    int reported = 0;
-    for (const auto& queue : stats.queues) {
-        if (queue.due.value + queue.deferred.value == 0 || queue.paused || queue.workers != 0U ||
-            is_dead_letter(live, queue.queue))
-            continue;
-        auto evidence = about_queue(queue.queue, {{"due jobs", rowq::to_string(queue.due)}});
-        if (queue.deferred.value > 0)
-            evidence.emplace_back("deferred jobs", rowq::to_string(queue.deferred));
-        if (queue.oldest_due) {
-            const auto age = stats.now - *queue.oldest_due;
-            if (age < exam.options().max_due_age) continue;
-            evidence.emplace_back("due for", age_text(age));
-        }
-        if (++reported > sql::threshold::findings) break;
-        exam.add(
-            {"no_worker", Severity::warning, "a queue has due jobs but no live worker", evidence,
-             fmt::format(
-                 "start one, as with: rowq work{}{} --exec COMMAND", queue_option(queue.queue),
-                 table_option(exam))});
-    }
+    report_worker_problems(exam);
 }
 
 // A pause is deliberate, but easily forgotten. It becomes a warning once it holds jobs up.

@@ -448,16 +448,6 @@ private:
     TableSpec table_; // with the workers' FIFO order, or limited to the job's key
 };
 
-std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
-    const auto filter = tables.checked({.ids = {id}});
-    if (!filter) return std::nullopt;
-    for (const auto& view : tables.views()) {
-        auto jobs = read_job_infos(tables, view, *filter, 0);
-        if (!jobs.empty()) return std::move(jobs.begin()->second);
-    }
-    return std::nullopt;
-}
-
 // Runs only the checks that matter for the job's state.
 class FactGatherer {
 public:
@@ -516,6 +506,7 @@ void FactGatherer::inspect_readable_table() {
         facts_.id = std::move(*id);
         read_row(tables);
     }
+    if (!facts_.job) facts_.row_security = own_row_security(target);
     if (!facts_.job) return look_for_invalid_id(target);
 
     const auto state = sql::base_state(facts_.job->state);
@@ -524,6 +515,8 @@ void FactGatherer::inspect_readable_table() {
         notes_.add(
             "Could not check for pauses and workers, because the control tables are missing or "
             "unreadable: run `rowq migrate`, or grant access to them.");
+    notes_.attempt(
+        "check for read-only mode", [&] { facts_.read_only = read_only_reason(tables); });
     locks_.inspect_table(facts_);
     if (state == JobState::due) locks_.inspect_job(target, facts_);
     if (facts_.strategy == ClaimStrategy::row_lock &&
@@ -608,6 +601,16 @@ void FactGatherer::find_earlier_jobs(const JobTables& tables) {
 }
 
 } // namespace
+
+std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
+    const auto filter = tables.checked({.ids = {id}});
+    if (!filter) return std::nullopt;
+    for (const auto& view : tables.views()) {
+        auto jobs = read_job_infos(tables, view, *filter, 0);
+        if (!jobs.empty()) return std::move(jobs.begin()->second);
+    }
+    return std::nullopt;
+}
 
 Explanation explain(const Source& source, const Id& id) {
     JobFacts facts{

@@ -73,6 +73,8 @@ struct JobFacts {
     ClaimColumns columns = {};
 
     LiveState live = {};
+    std::string read_only = {};    // see read_only_reason()
+    std::string row_security = {}; // see own_row_security(); read only if the job is missing
     std::vector<ReachedLimit> limits = {};
 
     // Locks that other sessions hold.

@@ -1,6 +1,7 @@
 #include "admin/explain/reasons.hpp"
 
 #include "base/value_conversions.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/text.hpp>
 
@@ -14,16 +15,6 @@
 namespace rowq::detail::admin {
 
 namespace {
-
-// Returns "45 s", "3 min", "5 h" or "12 days".
-std::string rounded_duration(std::chrono::microseconds duration) {
-    const auto seconds =
-        std::max<std::int64_t>(0, std::chrono::round<std::chrono::seconds>(duration).count());
-    if (seconds < 120) return fmt::format("{} s", seconds);
-    if (seconds < 7'200) return fmt::format("{} min", seconds / 60);
-    if (seconds < 172'800) return fmt::format("{} h", seconds / 3'600);
-    return fmt::format("{} days", seconds / 86'400);
-}
 
 // Returns "2026-11-30 15:04:05Z".
 std::string time_in_seconds(Timestamp time) {
@@ -40,6 +31,21 @@ Evidence known_facts(Evidence facts) {
 std::string comma_list(const std::set<std::string>& names) {
     constexpr std::size_t max_bytes = 300;
     return shortened(fmt::format("{}", fmt::join(names, ", ")), max_bytes);
+}
+
+// The name that differs from `wanted` only by case or a typing error, or "".
+std::string similar_name(const std::string& wanted, const std::set<std::string>& names) {
+    constexpr std::size_t max_bytes = 255; // the comparison takes quadratic time
+    std::string nearest;
+    std::size_t bound = std::min<std::size_t>((wanted.size() + 1) / 3, 3) + 1;
+    for (const auto& name : names) {
+        if (std::max(name.size(), wanted.size()) > max_bytes) continue;
+        const auto distance = edit_distance(sql::lower(wanted), sql::lower(name));
+        if (distance >= bound) continue;
+        bound = distance;
+        nearest = name;
+    }
+    return nearest;
 }
 
 // Recognizes the messages of rowq's own codecs. Those of custom codecs look like any other failure.
@@ -113,6 +119,12 @@ private:
     void add_dead(bool moved);
     void add_recorded_decode_error();
     void add_cancel_request();
+    void add_rejections();
+    void add_read_only();
+    void add_unresponsive_workers();
+    void add_unenforceable_limit();
+    void add_row_security();
+    void add_unknown_cause();
     void add_self_deadlock();
     void add_lease(Timestamp until, const LiveState::Running* running);
     void add_delay();
@@ -133,6 +145,7 @@ private:
 
     [[nodiscard]] const JobInfo& job() const { return facts_.job.value(); }
     [[nodiscard]] const LiveState::Running* heartbeat_of(const Id& id) const;
+    [[nodiscard]] const WorkerProblem* problem_of_all(std::string_view code) const;
     [[nodiscard]] bool is_in_dead_letter() const;
     [[nodiscard]] bool is_claimed() const;
     [[nodiscard]] std::string queue_phrase() const;
@@ -162,9 +175,11 @@ ReasonList::ReasonList(const JobFacts& facts) : facts_(facts) {
 std::vector<Reason> ReasonList::decide() && {
     if (add_absent() || add_finished()) return std::move(reasons_);
     add_cancel_request();
+    add_rejections();
     add_self_deadlock();
     if (add_in_flight() || add_excluded()) {
         add_table_locks();
+        add_read_only();
         return std::move(reasons_);
     }
     // A head that is merely due waits for the same things as this job, so those come first.
@@ -172,6 +187,8 @@ std::vector<Reason> ReasonList::decide() && {
     add_delay();
     add_pause();
     add_table_locks();
+    add_read_only();
+    add_unenforceable_limit();
     add_skipped();
     add_row_lock();
     add_key_lock();
@@ -179,8 +196,11 @@ std::vector<Reason> ReasonList::decide() && {
     if (!head_is_due) add_fifo_head();
     for (const auto& reached : facts_.limits) add_limit(reached);
     add_no_worker();
+    add_unresponsive_workers();
     if (job().state == JobState::due) add_no_free_worker();
     add_worker_filter();
+    add_row_security();
+    if (reasons_.empty() && !facts_.fifo_head) add_unknown_cause();
     if (head_is_due) add_fifo_head();
     add_jobs_ahead();
     if (reasons_.empty()) add_ready();
@@ -211,9 +231,15 @@ void ReasonList::add_missing() {
     Reason reason{
         "missing",
         fmt::format(
-            "{} has no job with this id: {}, or its push has not been committed.", facts_.table,
+            "{} has no job with this id. If one was pushed, {}, or its push has not been committed.",
+            facts_.table,
             facts_.keeps_done_jobs ? "it was deleted or purged"
                                    : "it has finished and left the table, was deleted")};
+    if (!facts_.row_security.empty()) {
+        reason.message = fmt::format(
+            "This user sees no job with this id in {}, but {}.", facts_.table, facts_.row_security);
+        reason.fix = "Ask again as the table's owner.";
+    }
     for (const auto& worker : facts_.live.workers) {
         for (const auto& one : worker.subscriptions) {
             const bool moves_to_table = one.queue.empty() && !one.all_queues;
@@ -240,6 +266,7 @@ bool ReasonList::add_finished() {
     const bool moved = is_in_dead_letter();
     if (sql::base_state(job().state) != JobState::dead && !moved) return false;
     add_dead(moved);
+    add_rejections();
     add_recorded_decode_error();
     return true;
 }
@@ -295,6 +322,72 @@ void ReasonList::add_cancel_request() {
          "Wait: a worker completes the request once the job's handler and locks have let go."});
 }
 
+void ReasonList::add_rejections() {
+    for (const auto& problem : facts_.live.problems_of(job())) {
+        const bool settles = problem.code == "settlement_rejected";
+        if (!settles && (problem.code != "claim_rejected" || job().state != JobState::due))
+            continue;
+        reasons_.push_back(
+            {problem.code,
+             fmt::format(
+                 "The database has rejected {}: {}",
+                 settles ? "the outcome of the job's last run" : "the claim of the job",
+                 problem.message),
+             settles
+                 ? "Remove the cause of the error. Until then, no run of the job can be recorded."
+                 : "Remove the cause of the error. Workers try again every 10 s.",
+             {{"worker", problem.worker}}});
+    }
+}
+
+void ReasonList::add_read_only() {
+    if (facts_.read_only.empty()) return;
+    reasons_.push_back(
+        {"read_only",
+         fmt::format(
+             "No worker sends heartbeats, and {}. Workers cannot run jobs there.",
+             facts_.read_only),
+         "Make the database writable. If this is a standby, ask the primary."});
+}
+
+void ReasonList::add_unenforceable_limit() {
+    if (const auto* problem = problem_of_all("limit_unenforceable"))
+        reasons_.push_back(
+            {problem->code,
+             "Its workers start no job, as they " + problem->message + ".",
+             "",
+             {{"worker", problem->worker}}});
+}
+
+void ReasonList::add_row_security() {
+    if (const auto* problem = problem_of_all("row_security"))
+        reasons_.push_back(
+            {problem->code,
+             "The job may be hidden from its workers: " + problem->message + ".",
+             "Add a policy for that user, or give it BYPASSRLS.",
+             {{"worker", problem->worker}}});
+}
+
+// What such workers last reported may be out of date, so no later reason relies on it.
+void ReasonList::add_unresponsive_workers() {
+    std::set<std::string> names;
+    Timestamp latest{};
+    for (const auto& [process, subscription] : subscribers_) {
+        if (!process->unresponsive) continue;
+        names.insert(process->name);
+        latest = std::max(latest, process->heartbeat_at);
+    }
+    std::erase_if(subscribers_, [](const Subscriber& one) { return one.process->unresponsive; });
+    if (names.empty() || !subscribers_.empty()) return;
+    reasons_.push_back(
+        {"workers_unresponsive",
+         fmt::format(
+             "The workers of {} have sent no heartbeat for {}.", queue_phrase(),
+             rounded_duration(facts_.now - latest)),
+         "Check whether they have died, are suspended or cannot write to the database.",
+         {{"processes", comma_list(names)}}});
+}
+
 void ReasonList::add_self_deadlock() {
     const auto& waiters = facts_.row_waiters;
     // Without heartbeats, only PostgreSQL shows whether the row's holder is a worker.
@@ -348,7 +441,8 @@ void ReasonList::add_lease(Timestamp until, const LiveState::Running* running) {
     const auto worker = running != nullptr ? running->worker : job().worker.value_or("");
     // The locked_by column may hold only the process id, or a truncated name.
     const bool live = std::ranges::any_of(facts_.live.workers, [&](const WorkerInfo& process) {
-        return process.name.starts_with(worker) || process.name.ends_with(":" + worker);
+        return !process.unresponsive &&
+               (process.name.starts_with(worker) || process.name.ends_with(":" + worker));
     });
     const bool known = facts_.live.available && (!worker.empty() || facts_.live.workers.empty());
     const bool gone = known && !live;
@@ -642,13 +736,24 @@ void ReasonList::add_no_worker() {
                 queues.insert(subscription.queue);
         }
     }
-    reasons_.push_back(
-        {"no_worker", fmt::format("No live worker takes the jobs of {}.", queue_phrase()),
-         fmt::format(
-             "Start its workers, for example with {}.",
-             command("work" + queue_option() + " --exec CMD")),
-         known_facts(
-             {{"queues_with_workers", comma_list(queues)}, {"stopping", comma_list(stopping)}})});
+    const auto similar = similar_name(job().queue, queues);
+    Reason reason{
+        "no_worker", fmt::format("No heartbeat shows a live worker of {}.", queue_phrase()),
+        fmt::format(
+            "Start its workers, for example with {}. If one is running, its log says why it sends "
+            "no heartbeats.",
+            command("work" + queue_option() + " --exec CMD")),
+        known_facts(
+            {{"similar_queue", similar},
+             {"queues_with_workers", comma_list(queues)},
+             {"stopping", comma_list(stopping)}})};
+    if (!similar.empty()) {
+        reason.message += fmt::format(" Did you mean {}, which has workers?", similar);
+        reason.fix += fmt::format(
+            " If the name is misspelled, run {}.",
+            command("move" + queue_option() + " --to " + shell_word(similar)));
+    }
+    reasons_.push_back(std::move(reason));
 }
 
 void ReasonList::add_unknown_kind() {
@@ -658,7 +763,10 @@ void ReasonList::add_unknown_kind() {
              "No live worker of {} has a handler for {}, so the job waits without using an attempt.",
              queue_phrase(), job().kind.empty() ? "jobs without a kind" : "the kind " + job().kind),
          "Start a worker that has one. If the kind was renamed or misspelled, add an alias.",
-         known_facts({{"kind", job().kind}, {"known_kinds", comma_list(other_kinds_)}})});
+         known_facts(
+             {{"kind", job().kind},
+              {"similar_kind", similar_name(job().kind, other_kinds_)},
+              {"known_kinds", comma_list(other_kinds_)}})});
 }
 
 // Applies if every subscription is either failing or busy.
@@ -666,6 +774,7 @@ void ReasonList::add_no_free_worker() {
     std::size_t workers = 0;
     std::set<std::string> busy, stuck_jobs, pools;
     std::optional<Id> first_stuck;
+    std::optional<LiveState::Running> longest;
     Evidence errors;
     for (const auto& [process, subscription] : subscribers_) {
         if (!subscription->error.empty()) {
@@ -676,6 +785,14 @@ void ReasonList::add_no_free_worker() {
         workers += subscription->workers;
         busy.insert(process->name);
         if (!subscription->worker_pool.empty()) pools.insert(subscription->worker_pool);
+        for (const auto& other : process->subscriptions) {
+            const bool competes =
+                &other == subscription ||
+                (!other.worker_pool.empty() && other.worker_pool == subscription->worker_pool);
+            if (!competes || other.running.empty()) continue;
+            if (!longest || other.running.front().started_at < longest->job.started_at)
+                longest = {other.running.front(), process->name};
+        }
         for (const auto& running : subscription->running) {
             if (!running.stuck) continue;
             stuck_jobs.insert(rowq::to_string(running.id));
@@ -696,14 +813,21 @@ void ReasonList::add_no_free_worker() {
     reasons_.push_back(
         {"workers_busy",
          fmt::format(
-             "{} of {} {} busy{}.{}",
+             "{} of {} {} busy{}.{}{}",
              workers == 1 ? "The only worker" : fmt::format("All {} workers", workers),
              queue_phrase(), workers == 1 ? "is" : "are",
              first_stuck ? fmt::format(", {} with a stuck job", stuck_jobs.size()) : "",
+             longest
+                 ? fmt::format(
+                       " Job {} has been running on {} for {}.", rowq::to_string(longest->job.id),
+                       longest->worker, rounded_duration(facts_.now - longest->job.started_at))
+                 : "",
              pools.empty() ? "" : " The queue shares workers with others, which may go first."),
          fmt::format(
              "{}; see {}.",
-             first_stuck ? "Restart the processes with stuck jobs" : "Wait, or add workers",
+             first_stuck
+                 ? "Restart the processes with stuck jobs"
+                 : "Add workers or, if a handler hangs, restart its process and set a timeout",
              command("workers")),
          known_facts(
              {{"processes", comma_list(busy)},
@@ -716,9 +840,11 @@ void ReasonList::add_no_free_worker() {
 void ReasonList::add_worker_filter() {
     std::set<std::string> filters;
     for (const auto& subscriber : subscribers_) {
-        const auto& filter = subscriber.subscription->filter;
-        if (filter.empty()) return;
-        filters.insert(filter);
+        const auto& one = *subscriber.subscription;
+        const bool has_own_where = !one.where.empty() && one.where != facts_.table_filter;
+        if (one.filter.empty() && !has_own_where) return;
+        if (!one.filter.empty()) filters.insert(one.filter);
+        if (has_own_where) filters.insert(one.where);
     }
     if (filters.empty()) return;
     Reason reason{
@@ -749,16 +875,48 @@ void ReasonList::add_jobs_ahead() {
          {{"ahead", to_string(ahead)}}});
 }
 
+// The jobs ahead explain nothing if no worker takes them either.
+void ReasonList::add_unknown_cause() {
+    const Timestamp a_while_ago = facts_.now - std::chrono::minutes(1);
+    const auto is_working = [&](const Subscriber& one) {
+        const auto& outcomes = one.subscription->outcomes;
+        return one.subscription->busy > 0 || outcomes.succeeded_at > a_while_ago ||
+               outcomes.failed_at > a_while_ago;
+    };
+    const Timestamp due = job().due_at.value_or(facts_.now);
+    if (subscribers_.empty() || due > a_while_ago) return;
+    if (facts_.ahead.value > 0 && std::ranges::any_of(subscribers_, is_working)) return;
+    reasons_.push_back(
+        {"unknown",
+         fmt::format(
+             "Cause unknown: the job has been due for {}, although a worker is free.",
+             rounded_duration(facts_.now - due)),
+         "Read the workers' logs, and check their clocks, table descriptions and custom SQL."});
+}
+
 void ReasonList::add_ready() {
     if (facts_.live.available)
         return reasons_.push_back(
-            {"ready",
-             "Nothing is in the way: the job is due and a worker is free, so it is about to run.",
+            {"ready", "The job is due and a worker is free. Nothing was found that holds it back.",
              fmt::format(
                  "If it does not start within the poll interval, run {}.", command("doctor"))});
     reasons_.push_back(
-        {"ready", "The job is due, and nothing in the table holds it back.",
+        {"ready", "The job is due. Nothing was found in the table that holds it back.",
          fmt::format("Check that a worker of {} is running.", queue_phrase())});
+}
+
+// Returns null unless every worker that could take the job has such a problem.
+const WorkerProblem* ReasonList::problem_of_all(std::string_view code) const {
+    const WorkerProblem* example = nullptr;
+    for (const auto& subscriber : subscribers_) {
+        const auto& problems = subscriber.process->problems;
+        const auto found = std::ranges::find_if(problems, [&](const WorkerProblem& one) {
+            return one.code == code && one.queue.value_or(job().queue) == job().queue;
+        });
+        if (found == problems.end()) return nullptr;
+        example = &*found;
+    }
+    return example;
 }
 
 const LiveState::Running* ReasonList::heartbeat_of(const Id& id) const {
@@ -818,6 +976,15 @@ std::string ReasonList::command(std::string_view verb, const Id& id) const {
 }
 
 } // namespace
+
+std::string rounded_duration(std::chrono::microseconds duration) {
+    const auto seconds =
+        std::max<std::int64_t>(0, std::chrono::round<std::chrono::seconds>(duration).count());
+    if (seconds < 120) return fmt::format("{} s", seconds);
+    if (seconds < 7'200) return fmt::format("{} min", seconds / 60);
+    if (seconds < 172'800) return fmt::format("{} h", seconds / 3'600);
+    return fmt::format("{} days", seconds / 86'400);
+}
 
 std::vector<Reason> decide_reasons(const JobFacts& facts) { return ReasonList(facts).decide(); }
 

@@ -76,8 +76,14 @@ void MysqlServerDatabase::record_cluster(ClusterKind found) noexcept {
 }
 
 ConnectedSession MysqlServerDatabase::connect() {
-    auto handle = connect_to(selector_ ? selector_->select(connect_timeout_) : HostRoute());
+    using enum Server::Transport;
+    const auto route = selector_ ? selector_->select(connect_timeout_) : HostRoute();
+    auto handle = connect_to(route);
     Server server;
+    if (url_.socket.empty() && !is_local_host(url_.hosts.at(route.host).name))
+        server.transport = mysql_get_ssl_cipher(handle.get()) == nullptr ? plaintext
+                           : url_.tls == MysqlTls::verified              ? verified_tls
+                                                                         : unverified_tls;
     server.kind = mariadb_connection(handle.get()) != 0 ? Kind::mariadb : Kind::mysql;
     const unsigned long number = mysql_get_server_version(handle.get());
     server.major = static_cast<int>(number / 10'000);

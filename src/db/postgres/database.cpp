@@ -75,6 +75,19 @@ void PostgresServerDatabase::select_hosts() {
         HostSelector::Callbacks{check, [this](std::size_t host) { pool()->report_move(host); }});
 }
 
+Server::Transport transport_of(PGconn* connection) {
+    using enum Server::Transport;
+    if (is_local_host(PQhost(connection))) return local;
+    if (PQgssEncInUse(connection) != 0) return verified_tls; // Kerberos protects it equally
+    if (PQsslInUse(connection) == 0) return plaintext;
+    const UniqueHandle<PQconninfoOption, PQconninfoFree> options(PQconninfo(connection));
+    for (const auto* one = options.get(); one != nullptr && one->keyword != nullptr; ++one) {
+        const bool is_mode = one->keyword == std::string_view("sslmode") && one->val != nullptr;
+        if (is_mode && one->val == std::string_view("verify-full")) return verified_tls;
+    }
+    return unverified_tls;
+}
+
 ConnectedSession PostgresServerDatabase::connect() {
     auto handle = connect_postgres(shared_, connect_timeout_);
     Server server;
@@ -84,6 +97,7 @@ ConnectedSession PostgresServerDatabase::connect() {
     server.minor = number % 10'000;
     const char* version = PQparameterStatus(handle.get(), "server_version");
     server.version = version == nullptr ? std::to_string(server.major) : version;
+    server.transport = transport_of(handle.get());
     server.shares_sessions = shared_.pools_transactions();
     if (shared_.dialect) {
         server.takes_named_locks = shared_.dialect->has_advisory_locks();

@@ -296,6 +296,27 @@ public:
     std::optional<Statement> read_only() const override {
         return Statement("SELECT 1 WHERE current_setting('transaction_read_only') = 'on'");
     }
+    std::optional<Statement> read_only_user() const override {
+        return Statement(
+            "SELECT CAST(usename AS text) FROM pg_stat_activity JOIN pg_db_role_setting"
+            " ON setrole = usesysid AND setdatabase IN (0, datid)"
+            " WHERE datname = current_database() AND application_name = 'rowq' AND"
+            " CAST(setconfig AS text) ~* 'default_transaction_read_only=(on|t|y|1)' LIMIT 1");
+    }
+    // A policy for all commands whose condition is `true` hides nothing, unless another restricts it.
+    std::optional<Statement> row_security(const TableSpec& table) const override {
+        const auto relation = "to_regclass(" + literal(quote_table(table.name())) + ")";
+        const auto active = "row_security_active(" + relation + ")";
+        return Statement(
+            "SELECT format('row-level security limits user %s to: %s', current_user,"
+            " COALESCE(left(string_agg(polname || ' ' || test, ', '), 500), 'no rows'))"
+            " FROM (SELECT *, pg_get_expr(polqual, polrelid) AS test FROM pg_policy WHERE " +
+            active + " AND polrelid = " + relation +
+            " AND polcmd <> 'a' AND EXISTS (SELECT FROM unnest(polroles) r"
+            " WHERE CASE WHEN r = 0 THEN true ELSE pg_has_role(r, 'USAGE') END)) p HAVING " +
+            active +
+            " AND (bool_and(polpermissive) AND bool_or(polcmd = '*' AND test = 'true')) IS NOT TRUE");
+    }
     std::optional<Statement> server_clock() const override {
         return Statement("SELECT clock_timestamp()");
     }

@@ -10,9 +10,14 @@ const maxJobs = 6;
 
 export const load = ({ get, info }) => (info.has_control_tables ? get('workers') : {});
 
+const problemsOf = ({ process: { problems = [] }, subscription }) =>
+    problems.filter(({ queue }) => !queue || subscription.all_queues || queue === subscription.queue);
+
 function status({ process, subscription }) {
     if (process.stopping) return badge('stopping', 'warning');
-    if (subscription.error) return badge('failing', 'bad');
+    if (process.unresponsive) return badge('unresponsive', 'bad');
+    if (subscription.error || problemsOf({ process, subscription }).some(({ job }) => job))
+        return badge('failing', 'bad');
     if (subscription.running.some((job) => job.stuck)) return badge('stuck', 'bad');
     if (subscription.paused) return badge('paused', 'warning');
     if (subscription.worker_pool && subscription.running.length === 0)
@@ -28,7 +33,8 @@ function usage({ subscription: { busy, workers, worker_pool: pool } }) {
     ];
 }
 
-function runningJobs({ subscription: { running, error } }) {
+function runningJobs(row) {
+    const { running, error } = row.subscription;
     const jobItem = ({ id, started_at: startedAt, stuck }) =>
         h('span.nowrap', { 'data-key': id }, jobLink(id), ' ',
             h(stuck ? 'span.error-text' : 'span.muted', stuck && 'stuck, ',
@@ -36,6 +42,8 @@ function runningJobs({ subscription: { running, error } }) {
     const more = running.length - maxJobs;
     return [
         error && h('div.error-text.clamp', error),
+        problemsOf(row).slice(0, 3).map(({ job, message }) =>
+            h('div.error-text.clamp', job && [jobLink(job), ' '], message)),
         h('div.links', running.length === 0 && none(), running.slice(0, maxJobs).map(jobItem),
             more > 0 && h('span.muted', `and ${number(more)} more`)),
     ];

@@ -1,0 +1,424 @@
+// Starts from symptoms: finds the jobs that do not get done, and asks explain() for the cause. So a
+// cause that no other check knows still yields a finding.
+#include "admin/doctor/examination.hpp"
+#include "admin/explain/explain.hpp"
+#include "admin/explain/reasons.hpp"
+#include "admin/limits.hpp"
+#include "admin/scan_walker.hpp"
+#include "query/bind.hpp"
+#include "sql/explain.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <thread>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+struct OldestJob {
+    Id id;
+    std::string queue;
+    bool deferred = false;
+    std::optional<Timestamp> due_since = {}; // empty if the table has no such time
+};
+
+// Finds the oldest due job of every queue. In the claim index, that is the first of one of the queue's
+// priorities, so the walk jumps over all others, and its cost does not depend on a queue's length.
+class OldestJobs {
+public:
+    explicit OldestJobs(const JobTables& tables) : tables_(tables) {
+        for (const auto& scan : sql::choose_scans(view_, JobState::due)) walk(scan);
+    }
+
+    std::map<std::string, OldestJob> by_queue;
+    bool complete = true;
+
+private:
+    using Key = std::vector<Value>;
+    static constexpr std::int64_t rows_per_query = 200;
+    static constexpr int max_jumps_per_queue = 20;
+    static constexpr std::chrono::seconds max_time{20};
+
+    void walk(const sql::JobScan& scan) {
+        const bool can_jump = scan.by_queue || !view_.t.has(Role::queue);
+        const std::size_t queue_size = scan.by_queue ? 1 : 0;
+        std::optional<ScanWalker> walker;
+        const auto start_after = [&](Key key) {
+            walker.emplace(
+                tables_, view_, scan,
+                sql::conjunction(
+                    {sql::has_base_state(view_, JobState::due), sql::matches_filter(view_, {})}),
+                JobState::due, PageCursor{.key = std::move(key)});
+        };
+        std::map<std::string, int> jumps;
+        for (start_after({}); !walker->finished();) {
+            if (std::chrono::steady_clock::now() > deadline_ ||
+                (scan.index == nullptr && walker->rows_read() > small_table_rows)) {
+                complete = false;
+                return;
+            }
+            const auto matches = walker->next(rows_per_query);
+            if (matches.empty()) continue;
+            add(matches);
+            if (!can_jump) continue;
+            Key key = matches.back().key;
+            const auto queue = scan.by_queue ? as_text(key.front()).value_or("") : "";
+            const bool has_enough = ++jumps[queue] > max_jumps_per_queue;
+            key.resize(has_enough ? queue_size : scan.due_column.value_or(queue_size));
+            if (key.empty()) return;
+            start_after(std::move(key));
+        }
+    }
+
+    void add(const std::vector<ScanWalker::Match>& matches) {
+        std::vector<Id> ids;
+        std::set<Id> deferred;
+        for (const auto& match : matches) {
+            if (match.id) ids.push_back(*match.id);
+            if (match.id && match.state == JobState::deferred) deferred.insert(*match.id);
+        }
+        if (ids.empty()) return;
+        const auto select = sql::select_due_times(view_.t, ids);
+        const auto rows = tables_.read(select);
+        const TableSpec& table = view_.t.table;
+        const auto rank = [](const OldestJob& one) {
+            return std::tie(one.deferred, one.due_since, one.id);
+        };
+        for (std::size_t i = 0; i < rows.rows(); ++i) {
+            const Id id = query::decode_id(select, rows.at(i, 0)).value();
+            OldestJob job{
+                id, as_text(rows.at(i, 1)).value_or(table.null_queue()), deferred.contains(id),
+                table.time(Role::due_at).decode(rows.at(i, 2))};
+            if (!job.due_since) job.due_since = table.time(Role::created_at).decode(rows.at(i, 3));
+            auto& oldest = by_queue.try_emplace(job.queue, job).first->second;
+            if (rank(job) < rank(oldest)) oldest = std::move(job);
+        }
+    }
+
+    const JobTables& tables_;
+    const sql::JobView& view_ = tables_.views().front();
+    const std::chrono::steady_clock::time_point deadline_ =
+        std::chrono::steady_clock::now() + max_time;
+};
+
+// What the workers of one queue report together.
+struct QueuePulse {
+    QueuePulse(const LiveState& live, const std::string& queue) {
+        for (const auto& worker : live.workers) {
+            for (const auto& subscription : worker.subscriptions) {
+                if (subscription.serves(queue)) add(worker, subscription);
+            }
+        }
+    }
+
+    bool has_workers = false;
+    RecentOutcomes outcomes;
+    bool all_failing = true; // the latest attempt of each worker
+    std::optional<LiveState::Running> longest_running;
+
+private:
+    void add(const WorkerInfo& worker, const WorkerSubscription& subscription) {
+        has_workers = true;
+        const auto& own = subscription.outcomes;
+        outcomes.succeeded_at = std::max(outcomes.succeeded_at, own.succeeded_at);
+        outcomes.longest_run = std::max(outcomes.longest_run, own.longest_run);
+        if (own.failed_job && own.failed_at > outcomes.failed_at) {
+            outcomes.failed_job = own.failed_job;
+            outcomes.failed_at = own.failed_at;
+        }
+        outcomes.failures += own.failures;
+        all_failing &= own.failures > 0 || !own.succeeded_at;
+        for (const auto& job : subscription.running) {
+            if (!longest_running || job.started_at < longest_running->job.started_at)
+                longest_running = {job, worker.name};
+        }
+    }
+};
+
+bool has_code(const Reason& reason, std::initializer_list<std::string_view> codes) {
+    return std::ranges::count(codes, reason.code) > 0;
+}
+
+class ProgressCheck {
+public:
+    explicit ProgressCheck(Examination& exam) : exam_(exam) { refresh(); }
+
+    void run() {
+        if (auto policies = own_row_security(tables_->target()); !policies.empty())
+            exam_.add(
+                {"row_security",
+                 Severity::warning,
+                 "jobs may be hidden from this user, and so from the doctor and from its workers",
+                 {{"policies", std::move(policies)}},
+                 "run the doctor as the table's owner, add a policy, or give the user BYPASSRLS"});
+        check_due_jobs();
+        std::set<std::string> queues;
+        for (const auto& worker : live().workers) {
+            for (const auto& subscription : worker.subscriptions) queues.insert(subscription.queue);
+        }
+        for (const auto& queue : queues) {
+            const QueuePulse pulse(live(), queue);
+            check_failures(queue, pulse);
+            check_run_time(pulse);
+        }
+    }
+
+private:
+    static constexpr std::size_t max_explained = 20; // each takes some dozen queries
+
+    void refresh() { tables_ = std::make_unique<JobTables>(exam_.source().open()); }
+    [[nodiscard]] const LiveState& live() const { return tables_->live(); }
+    [[nodiscard]] Timestamp now() const { return tables_->target().now; }
+
+    void add(Finding finding) {
+        if (++reported_[finding.code] <= sql::threshold::findings) exam_.add(std::move(finding));
+    }
+
+    // Since when a working queue has finished a job. That is long ago if its jobs take long.
+    [[nodiscard]] Timestamp horizon(const QueuePulse& pulse) const {
+        return now() - std::max<std::chrono::milliseconds>(
+                           {max_age_, 2 * pulse.outcomes.longest_run, 2 * control::sync_interval});
+    }
+
+    // The counters cover workers that have just restarted, and those of older versions.
+    [[nodiscard]] bool finishes_jobs(const std::string& queue) const {
+        const QueuePulse pulse(live(), queue);
+        if (pulse.outcomes.succeeded_at || !pulse.has_workers)
+            return pulse.outcomes.succeeded_at > horizon(pulse);
+        const auto minutes =
+            require_shared_state(exam_.database(), tables_->target().table, "")
+                .counters(queue, std::chrono::floor<std::chrono::minutes>(horizon(pulse)));
+        return std::ranges::any_of(
+            minutes, [](const auto& one) { return one.second.succeeded > 0; });
+    }
+
+    [[nodiscard]] bool is_old(const OldestJob& job) const {
+        return !job.due_since || now() - *job.due_since >= max_age_;
+    }
+
+    // Jobs in a dead-letter queue look due, but no worker is meant to run them.
+    [[nodiscard]] bool is_dead_letter(const std::string& queue) const {
+        return !queue.empty() && std::ranges::any_of(live().workers, [&](const WorkerInfo& one) {
+            return std::ranges::count(one.subscriptions, queue, &WorkerSubscription::dead_letter) >
+                   0;
+        }) && !QueuePulse(live(), queue).has_workers;
+    }
+
+    // A rate tells in advance that a job will wait too long.
+    [[nodiscard]] std::set<std::string> queues_with_slow_rates() const try {
+        std::set<std::string> queues;
+        for (const auto& status : list_limits(exam_.database(), tables_->target().table)) {
+            const auto& rate = status.limit.rate;
+            if (rate && rate->period / rate->jobs > max_age_) queues.insert(status.limit.queue);
+        }
+        return queues;
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
+        return {};
+    }
+
+    void check_due_jobs() {
+        const OldestJobs oldest(*tables_);
+        if (!oldest.complete)
+            exam_.add(
+                {"progress_unknown",
+                 Severity::warning,
+                 "the search for due jobs took too long, so a queue may be stalled unnoticed",
+                 {},
+                 "add the claim index if it is missing, and see \"rowq stats --exact\""});
+        slow_rates_ = queues_with_slow_rates();
+        std::vector<OldestJob> jobs;
+        for (const auto& [queue, job] : oldest.by_queue) {
+            if (is_dead_letter(queue)) continue;
+            if (is_old(job) || slow_rates_.contains(queue)) jobs.push_back(job);
+        }
+        std::ranges::sort(jobs, {}, &OldestJob::due_since);
+        const auto is_idle = [&](const OldestJob& job) { return !finishes_jobs(job.queue); };
+        const auto idle = jobs.size() - std::ranges::stable_partition(jobs, is_idle).size();
+        std::size_t next = 0;
+        while (next < std::min(jobs.size(), max_explained) && stalled_ < sql::threshold::findings)
+            examine(jobs[next++]);
+        std::vector<std::string> others;
+        for (; next < idle; ++next) others.push_back(jobs[next].queue);
+        if (others.empty()) return;
+        constexpr std::size_t max_bytes = 500;
+        exam_.add(
+            {"queue_stalled",
+             Severity::warning,
+             fmt::format("{} more queues have old due jobs and finish none", others.size()),
+             {{"queues", shortened(fmt::format("{}", fmt::join(others, ", ")), max_bytes)}},
+             "see \"rowq ls --state due\" and \"rowq explain\""});
+    }
+
+    // False for the waits that end by themselves as long as the queue finishes jobs.
+    [[nodiscard]] bool is_obstacle(const Reason& reason, const OldestJob& job) const {
+        if (reason.code == "rate_limited") return slow_rates_.contains(job.queue);
+        if (!is_old(job)) return false;
+        if (reason.blocking_job && reason.code != "workers_busy")
+            return !is_under_way(*reason.blocking_job, reason);
+        return !has_code(
+            reason, {"workers_busy", "jobs_ahead", "concurrency_limited", "worker_filter",
+                     "row_security", "deferred", "ready", "unknown"});
+    }
+
+    [[nodiscard]] bool is_under_way(const Id& blocker, const Reason& reason) const {
+        if (const auto found = live().running.find(blocker); found != live().running.end()) {
+            const auto& running = found->second.job;
+            return running.started_at > horizon(QueuePulse(live(), running.queue));
+        }
+        const auto job = find_job_summary(*tables_, blocker);
+        return !job || reason.code == "deferred" || job->state == JobState::due ||
+               job->state == JobState::running || job->state == JobState::done;
+    }
+
+    // Whether the job has a place in a line that moves. One that workers pass over has none.
+    [[nodiscard]] bool waits_its_turn(
+        const OldestJob& job, const std::vector<Reason>& reasons) const {
+        if (!is_old(job) || job.deferred) return true;
+        const bool is_in_line = std::ranges::any_of(reasons, [](const Reason& one) {
+            return one.blocking_job ||
+                   has_code(
+                       one, {"workers_busy", "jobs_ahead", "concurrency_limited", "rate_limited"});
+        });
+        // Without due times, only the age of the running jobs shows how long it has been stuck.
+        const QueuePulse pulse(live(), job.queue);
+        const bool may_be_new = !job.due_since && pulse.longest_running &&
+                                pulse.longest_running->job.started_at > horizon(pulse);
+        return is_in_line && (may_be_new || finishes_jobs(job.queue));
+    }
+
+    // Heartbeats lag, and other programs' workers send none. So a job that seems stalled is looked at
+    // again when the next heartbeats are in, to see whether it has moved.
+    void examine(const OldestJob& job) {
+        const auto found = explain(exam_.source(), job.id);
+        const auto& reasons = found.reasons;
+        if (!found.job || sql::base_state(found.job->state) != JobState::due ||
+            has_code(reasons.front(), {"running", "dead", "cancelled"}))
+            return;
+        const auto obstacle = std::ranges::find_if(
+            reasons, [&](const Reason& reason) { return is_obstacle(reason, job); });
+        if (obstacle == reasons.end() && waits_its_turn(job, reasons)) {
+            if (is_old(job) && job.due_since && !job.deferred)
+                add(
+                    {"backlog", Severity::info,
+                     "a queue finishes jobs, but its oldest one has waited long",
+                     evidence_of(job, reasons.front()), reasons.front().fix});
+            return;
+        }
+        if (std::exchange(has_waited_, true))
+            return report(job, obstacle != reasons.end() ? *obstacle : reasons.front());
+        std::this_thread::sleep_for(control::sync_interval * 1.5);
+        refresh();
+        examine(job);
+    }
+
+    [[nodiscard]] Evidence evidence_of(const OldestJob& job, const Reason& cause) const {
+        auto evidence = about_queue(job.queue, {{"oldest job", rowq::to_string(job.id)}});
+        if (job.due_since)
+            evidence.emplace_back("due for", rounded_duration(now() - *job.due_since));
+        evidence.emplace_back("cause", cause.code);
+        evidence.emplace_back("explanation", cause.message);
+        evidence.insert(evidence.end(), cause.evidence.begin(), cause.evidence.end());
+        return evidence;
+    }
+
+    void report(const OldestJob& job, Reason cause) {
+        ++stalled_;
+        if (has_code(cause, {"ready", "jobs_ahead"})) {
+            cause.code = "unknown";
+            cause.fix = "check that the queue's workers are running, and read their logs";
+            if (!live().available)
+                cause.fix += "; \"rowq migrate\" lets them report their progress";
+        }
+        Finding finding{
+            "queue_stalled", Severity::warning,
+            fmt::format("due jobs make no progress: cause {}", cause.code), evidence_of(job, cause),
+            cause.fix};
+        if (cause.code == "no_worker") {
+            finding.code = cause.code;
+            finding.message = "a queue has due jobs but no live worker";
+        }
+        if (const auto running = QueuePulse(live(), job.queue).longest_running)
+            std::ranges::move(about_running(*running), std::back_inserter(finding.evidence));
+        exam_.add(std::move(finding));
+    }
+
+    [[nodiscard]] Evidence about_running(const LiveState::Running& running) const {
+        return {
+            {"running job", rowq::to_string(running.job.id)},
+            {"running on", running.worker},
+            {"running for", rounded_duration(now() - running.job.started_at)}};
+    }
+
+    // A failed job is not due, so the search above misses it. A few failures in a row are chance, or
+    // the retries of a few bad jobs, as long as others have succeeded recently.
+    void check_failures(const std::string& queue, const QueuePulse& pulse) {
+        constexpr std::size_t a_few = 3, many = 20;
+        constexpr std::chrono::minutes dead_job_age{15};
+        const auto& outcomes = pulse.outcomes;
+        const bool worked_recently = outcomes.succeeded_at > horizon(pulse);
+        if (!outcomes.failed_job || outcomes.succeeded_at > outcomes.failed_at ||
+            (worked_recently ? outcomes.failures < many || !pulse.all_failing
+                             : outcomes.failures < a_few))
+            return;
+        const auto job = find_job_summary(*tables_, *outcomes.failed_job);
+        if (!job || job->state == JobState::done || job->state == JobState::cancelled ||
+            (job->state != JobState::retrying && now() - outcomes.failed_at > dead_job_age))
+            return;
+        auto evidence = about_queue(
+            queue, {{"failures in a row", std::to_string(outcomes.failures)},
+                    {"latest job", rowq::to_string(*outcomes.failed_job)}});
+        if (job->last_error) evidence.emplace_back("error", *job->last_error);
+        add(
+            {"jobs_failing", Severity::warning, "every recent attempt in a queue has failed",
+             evidence,
+             "fix the handler or what it depends on; see \"rowq show\" and the workers' logs"});
+    }
+
+    // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.
+    void check_run_time(const QueuePulse& pulse) {
+        constexpr int warning_factor = 60;
+        const auto& running = pulse.longest_running;
+        if (!running || running->job.stuck || running->job.started_at > horizon(pulse)) return;
+        const bool is_ancient = (now() - running->job.started_at) / warning_factor > max_age_;
+        add(
+            {"long_running_job", is_ancient ? Severity::warning : Severity::info,
+             "a job has run much longer than any that has succeeded, so its handler may hang",
+             about_queue(running->job.queue, about_running(*running)),
+             "if it hangs, cancel the job or restart its process, and set a timeout"});
+    }
+
+    Examination& exam_;
+    const std::chrono::milliseconds max_age_ = exam_.options().max_due_age;
+    std::unique_ptr<JobTables> tables_;
+    std::set<std::string> slow_rates_;
+    std::map<std::string, int> reported_; // by code
+    int stalled_ = 0;
+    bool has_waited_ = false;
+};
+
+} // namespace
+
+void check_progress(Examination& exam) {
+    exam.require_table();
+    try {
+        ProgressCheck(exam).run();
+    } catch (const Error& error) {
+        if (error.code() == ErrorCode::closed) throw;
+        exam.add(
+            {"progress_unknown",
+             Severity::warning,
+             "the search for due jobs failed, so a queue may be stalled unnoticed",
+             {{"error", reason_of(error)}},
+             "remove the cause of the error, or try again"});
+    }
+}
+
+} // namespace rowq::detail::admin

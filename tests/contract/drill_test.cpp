@@ -1,0 +1,508 @@
+// Creates incidents as they happen in production. In each, the first reason of Admin::explain() must
+// be the true one, and Admin::doctor() must not call the table healthy.
+#include "support/matrix.hpp"
+#include "support/private_server.hpp"
+#include "support/relay_to.hpp"
+#include "support/required.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+#include <rowq/kinds.hpp>
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <set>
+#include <thread>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+// Jobs 1 to 50 of queue "q" have been due for five hours.
+class Drill : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped()) return;
+        sql("ALTER TABLE jobs ADD failed_at " + of("timestamptz", "TEXT", "datetime(6)"));
+        sql("ALTER TABLE jobs ADD last_error text; ALTER TABLE jobs ADD kind varchar(20)");
+        insert_range(session(), 1, 50);
+        sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -5 * 3600));
+        use_roles({});
+        worker_url = database().url();
+        operators_.emplace(worker_url, options());
+        migrate(*operators_, {.table = "jobs"});
+    }
+    void TearDown() override {
+        gate.open();
+        other_.reset();
+        workers.reset();
+        operators_.reset();
+        if (!user.empty())
+            sql(postgres() ? "DROP OWNED BY " + user + "; DROP ROLE " + user : "DROP USER " + user);
+    }
+
+    void sql(const std::string& text) { session().run(text); }
+    Session& other() { return *(other_ ? other_ : other_ = database().connect()); }
+    void use_roles(const Roles& roles) {
+        table = jobs(roles).failed_at("failed_at").last_error("last_error").kind("kind");
+    }
+    void use_one_key() {
+        sql("UPDATE jobs SET account = 'a' WHERE id <= 2");
+        order_by_account(database());
+        use_roles({.partition_key = true});
+    }
+    [[nodiscard]] Admin admin() { return {*operators_, table}; }
+    [[nodiscard]] std::string database_name() {
+        return session().one(of("SELECT current_database()", "", "SELECT DATABASE()"));
+    }
+
+    // Gives the workers a user of their own, who may at first use every table.
+    void create_user() {
+        user = database_name() + "_w";
+        sql("CREATE USER " + user + of(" PASSWORD 'p'", "", " IDENTIFIED BY 'p'"));
+        const auto names = session().column(
+            of("SELECT tablename FROM pg_tables WHERE schemaname = 'public'", "", "SHOW TABLES"));
+        for (const auto& name : names) sql("GRANT ALL ON " + name + " TO " + user);
+        const auto start = worker_url.find("://") + 3;
+        worker_url.replace(start, worker_url.find('@') - start, user + ":p");
+    }
+    void raise_on(const std::string& verb) {
+        sql(postgres()
+                ? "CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE"
+                  " 'legal hold'; END$$; CREATE TRIGGER audit BEFORE " +
+                      verb + " ON jobs FOR EACH ROW WHEN (old.id = 1) EXECUTE FUNCTION audit()"
+                : "CREATE TRIGGER audit BEFORE " + verb +
+                      " ON jobs FOR EACH ROW BEGIN IF old.id = 1"
+                      " THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'legal hold'; END IF; END");
+    }
+
+    // The workers start with the first expectation.
+    template <class F>
+    Subscription work_with(F handler, const std::string& queue = "q") {
+        if (!workers) workers.emplace(worker_url, options());
+        return workers->subscribe(table, queue, std::move(handler)).poll_interval(often);
+    }
+    Subscription work(const std::string& queue = "q") {
+        return work_with([](const std::string&) {}, queue);
+    }
+    Subscription hang_in_job_1() {
+        return work_with([this](const std::string& payload) {
+            if (payload == "1") gate.wait();
+        });
+    }
+    Subscription fail_all() {
+        return work_with([](const std::string&) { throw std::runtime_error("SMTP is down"); });
+    }
+    // Lets `change` happen to workers that have passed their startup checks, but have run no job.
+    template <class F>
+    void after_startup(F change) {
+        admin().pause();
+        workers->start();
+        change();
+        admin().resume();
+    }
+
+    [[nodiscard]] static std::string text_of(const std::string& head, const Evidence& evidence) {
+        auto text = head;
+        for (const auto& [name, value] : evidence) text += fmt::format(" [{}={}]", name, value);
+        return text + "\n";
+    }
+    // Leaves out what the test servers' settings, other tests and this table's indexes cause.
+    [[nodiscard]] static std::string warnings_of(const Admin& by, const DoctorOptions& limits) {
+        const std::set<std::string> unrelated{
+            "unsafe_durability",   "old_transaction", "purge_lag",   "connection_headroom",
+            "missing_claim_index", "schema_warning",  "claim_sorts", "claim_scans"};
+        std::string all;
+        for (const auto& one : by.doctor(limits).findings) {
+            if (one.severity != Severity::info && !unrelated.contains(one.code))
+                all += text_of(one.code + ": " + one.message + " " + one.fix, one.evidence);
+        }
+        return all;
+    }
+    template <class Read>
+    void await_text(const Read& read, const std::string& code, const std::string& detail) {
+        if (workers && workers->health().state == Health::State::starting) workers->start();
+        std::string text;
+        const auto matches = [&] {
+            text = "\n" + read();
+            const auto line = text.find("\n" + code + ":");
+            return line != std::string::npos && text.find(detail, line) != std::string::npos;
+        };
+        EXPECT_TRUE(eventually(3 * soon, matches, 200ms))
+            << code << ", " << detail << " in" << text;
+    }
+    void expect_reason(int job, const std::string& code, const std::string& detail = "") {
+        const auto first = [&] {
+            const auto reason = admin().explain(job).reasons.front();
+            return text_of(reason.code + ": " + reason.message, reason.evidence);
+        };
+        await_text(first, code, detail);
+    }
+    void expect_finding(const std::string& code, const std::string& detail = "") {
+        await_text([&] { return warnings_of(admin(), patience); }, code, detail);
+    }
+    void expect(int job, const std::string& code, const std::string& detail) {
+        expect_reason(job, code, detail);
+        expect_finding(code, detail);
+    }
+    void expect_stall(int job, const std::string& code, const std::string& detail = "") {
+        expect_reason(job, code, detail);
+        expect_finding("queue_stalled", "cause " + code);
+    }
+
+    rowq::Table<void> table = describe(ClaimStrategy::lease);
+    DoctorOptions patience;
+    std::string worker_url, user;
+    Gate gate;
+    std::optional<Broker> workers;
+
+private:
+    std::optional<Broker> operators_;
+    std::unique_ptr<Session> other_;
+};
+
+std::vector<Case> drill_cells(std::set<std::string> names) {
+    return cases_where([&](const Case& c) { return names.contains(to_string(c)); });
+}
+
+class DrillOnServers : public Drill {};
+class DrillOnPostgres : public Drill {};
+class DrillWithAdvisoryLocks : public Drill {};
+ROWQ_CASES(
+    Drill, drill_cells({"postgres_lease", "mysql_lease", "mariadb_row_lock", "sqlite_advisory"}));
+ROWQ_CASES(DrillOnServers, drill_cells({"postgres_lease", "postgres_row_lock", "mysql_lease"}));
+ROWQ_CASES(DrillOnPostgres, drill_cells({"postgres_lease"}));
+ROWQ_CASES(DrillWithAdvisoryLocks, drill_cells({"postgres_advisory", "mysql_advisory"}));
+
+TEST_P(Drill, no_worker_was_deployed) { expect(1, "no_worker", "queue q"); }
+
+TEST_P(Drill, the_publisher_misspells_the_queue) {
+    sql("UPDATE jobs SET queue = 'emials'");
+    work("emails");
+    work("images");
+    expect(1, "no_worker", "Did you mean emails");
+}
+
+TEST_P(Drill, one_of_thousands_of_queues_has_no_worker) {
+    insert_range(session(), 51, 1'500);
+    sql("UPDATE jobs SET queue = payload, retry_after = " + instant_from_now(database(), 3600));
+    add({.id = 2'000, .queue = "zzz"});
+    expect(2'000, "no_worker", "queue zzz");
+}
+
+TEST_P(Drill, a_pause_is_forgotten) {
+    admin().pause("q");
+    work();
+    expect_stall(1, "paused");
+}
+
+TEST_P(Drill, the_only_worker_hangs) {
+    hang_in_job_1();
+    expect_stall(2, "workers_busy", "Job 1 has been running");
+    expect_finding("queue_stalled", "[running job=1]");
+}
+
+TEST_P(Drill, a_handler_ignores_its_timeout) {
+    hang_in_job_1().workers(2).timeout(200ms, 0ms);
+    expect_reason(1, "stuck");
+    expect_finding("stuck_job", "[job=1]");
+}
+
+TEST_P(Drill, a_hung_job_of_another_queue_occupies_the_pool) {
+    sql("UPDATE jobs SET queue = 'later' WHERE id > 1");
+    const WorkerPool pool{"shared", 1};
+    hang_in_job_1().workers(pool);
+    work("mail").workers(pool);
+    workers->start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    sql("UPDATE jobs SET queue = 'mail' WHERE id = 2");
+    expect_stall(2, "workers_busy", "Job 1 has been running");
+}
+
+TEST_P(Drill, a_hung_job_holds_the_only_slot) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    hang_in_job_1().workers(4);
+    expect_stall(2, "concurrency_limited");
+}
+
+TEST_P(DrillOnServers, a_hung_job_holds_up_its_key) {
+    patience.max_due_age = 1s;
+    use_one_key();
+    hang_in_job_1().workers(2).order(Ordering::key);
+    expect_stall(2, "behind_fifo_head", "job 1, which is running");
+}
+
+TEST_P(DrillOnServers, a_dead_job_holds_up_its_key) {
+    use_one_key();
+    sql("UPDATE jobs SET failed_at = retry_after WHERE id = 1");
+    work().order(Ordering::key);
+    expect_stall(2, "behind_fifo_head", "job 1, which is dead");
+}
+
+TEST_P(DrillOnServers, a_failing_job_holds_up_its_key) {
+    use_one_key();
+    work_with([](const std::string& payload) {
+        return payload == "1" ? retry_after(1h) : ack();
+    }).order(Ordering::key);
+    expect_stall(2, "behind_fifo_head", "backing off");
+}
+
+TEST_P(Drill, every_job_fails) {
+    fail_all().backoff(1h, 1h);
+    expect_reason(50, "backing_off", "SMTP is down");
+    expect_finding("jobs_failing", "SMTP is down");
+}
+
+TEST_P(Drill, every_job_dies) {
+    fail_all().max_attempts(1);
+    expect_reason(50, "dead", "SMTP is down");
+    expect_finding("jobs_failing", "SMTP is down");
+}
+
+TEST_P(Drill, a_rate_of_one_per_hour_holds_new_jobs) {
+    sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -1));
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h}});
+    work();
+    expect_stall(2, "rate_limited");
+}
+
+TEST_P(DrillOnServers, a_rate_holds_one_tenant) {
+    use_one_key();
+    admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h}});
+    work();
+    expect_stall(2, "rate_limited", "partition key a");
+}
+
+TEST_P(DrillOnServers, the_worker_cannot_enforce_a_limit) {
+    work();
+    after_startup([&] {
+        use_roles({.partition_key = true});
+        admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 1});
+    });
+    expect(1, "limit_unenforceable", "no partition key");
+}
+
+TEST_P(Drill, a_kind_has_no_handler) {
+    sql("UPDATE jobs SET kind = CASE id WHEN 7 THEN 'send-mail' ELSE 'send_mail' END");
+    Kinds kinds;
+    kinds.add("send_mail", [](const std::string&) {});
+    work_with(kinds);
+    expect_stall(7, "unknown_kind", "[similar_kind=send_mail]");
+}
+
+TEST_P(Drill, the_workers_filter_excludes_a_job) {
+    work().sql({.where = "id <> 7"});
+    expect_stall(7, "worker_filter", "id <> 7");
+}
+
+TEST_P(Drill, the_worker_has_an_outdated_description) {
+    table = table.where("id <> 7");
+    work();
+    use_roles({});
+    expect_stall(7, "worker_filter", "id <> 7");
+}
+
+TEST_P(DrillOnServers, the_cause_is_one_that_rowq_cannot_see) {
+    work().sql({.claim = "SELECT id FROM {due_jobs} j WHERE false LIMIT {limit}"});
+    expect_stall(1, "unknown");
+    expect_reason(50, "unknown");
+}
+
+TEST_P(Drill, there_are_neither_workers_nor_control_tables) {
+    sql("DROP TABLE rowq_workers");
+    expect_reason(1, "ready", "Nothing was found");
+    expect_finding("queue_stalled", "cause unknown");
+}
+
+TEST_P(DrillOnServers, a_child_row_rejects_the_ack) {
+    sql("DELETE FROM jobs WHERE id > 1");
+    sql("CREATE TABLE receipts (job bigint, FOREIGN KEY (job) REFERENCES jobs (id))");
+    sql("INSERT INTO receipts VALUES (1)");
+    auto subscription = work().max_attempts(2).backoff(1h, 1h);
+    if (lease()) subscription.lease(short_lease);
+    expect(1, "settlement_rejected", "receipts");
+    EXPECT_FALSE(workers->health().ready);
+    EXPECT_EQ(admin().show(1)->problems.at(0).code, "settlement_rejected");
+    EXPECT_EQ(admin().workers().at(0).problems.at(0).job, Id(1));
+    ASSERT_TRUE(eventually([&] { return count("last_error LIKE '%receipts%'") == 1; }));
+
+    admin().retry_now({.ids = {1}});
+    expect_reason(1, "dead", "receipts");
+    sql("DELETE FROM receipts");
+    admin().redrive({.ids = {1}});
+    EXPECT_TRUE(eventually([&] { return count() == 0 && workers->health().ready; }));
+    EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
+TEST_P(DrillOnServers, delete_is_revoked) {
+    create_user();
+    work().backoff(1h, 1h);
+    after_startup([&] { sql("REVOKE DELETE ON jobs FROM " + user); });
+    expect(1, "settlement_rejected", "denied");
+}
+
+TEST_P(DrillOnServers, a_trigger_rejects_the_ack) {
+    raise_on("DELETE");
+    work().backoff(1h, 1h);
+    expect(1, "settlement_rejected", "legal hold");
+}
+
+TEST_P(DrillOnServers, a_trigger_rejects_the_claim) {
+    if (row_lock()) return; // its claim writes nothing
+    raise_on("UPDATE");
+    work();
+    expect(1, "claim_rejected", "legal hold");
+}
+
+TEST_P(DrillOnServers, update_is_revoked) {
+    create_user();
+    work();
+    after_startup([&] { sql("REVOKE UPDATE ON jobs FROM " + user); });
+    expect(1, "claims_failing", "denied");
+}
+
+TEST_P(DrillOnServers, a_limit_needs_a_privilege_that_the_worker_lacks) {
+    create_user();
+    sql("REVOKE INSERT ON rowq_limit_usage FROM " + user);
+    work();
+    const auto as_worker = [&] {
+        return warnings_of(Admin(*workers, table), {.max_due_age = 24h});
+    };
+    EXPECT_EQ(as_worker(), "");
+    admin().set_limit({.queue = "q", .concurrency = 5});
+    await_text(as_worker, "missing_privileges", "rowq_limit_usage");
+    expect(1, "claims_failing", "rowq_limit_usage");
+}
+
+TEST_P(DrillOnServers, the_worker_may_not_read_limits_or_run_schedules) {
+    create_user();
+    sql("REVOKE ALL ON rowq_limits FROM " + user + "; REVOKE INSERT ON jobs FROM " + user);
+    admin().add_schedule({.name = "yearly", .every = 24h * 365, .queue = "q"});
+    work();
+    expect_finding("limits_unreadable");
+    await_text(
+        [&] { return warnings_of(Admin(*workers, table), {}); }, "missing_privileges",
+        "for schedules");
+}
+
+TEST_P(Drill, a_migration_renames_a_column) {
+    work();
+    after_startup([&] {
+        sql("ALTER TABLE jobs RENAME COLUMN headers TO meta");
+        use_roles({.headers = false});
+    });
+    expect(1, "claims_failing", "headers");
+}
+
+TEST_P(DrillOnServers, a_migration_locks_the_table) {
+    lock_table(other());
+    expect(1, "table_locked", "");
+}
+
+TEST_P(DrillOnServers, someone_forgets_to_commit_an_update) {
+    other().run("BEGIN; UPDATE jobs SET payload = '' WHERE id = 7");
+    work();
+    expect_stall(7, "row_locked");
+}
+
+TEST_P(DrillWithAdvisoryLocks, a_hung_job_holds_a_shared_key) {
+    patience.max_due_age = 1s;
+    sql("UPDATE jobs SET account = 'a' WHERE id <= 2");
+    hang_in_job_1().workers(2);
+    expect_stall(2, "key_held", "running job 1");
+}
+
+TEST_P(DrillOnServers, the_worker_loses_its_network) {
+    RelayTo network(database());
+    worker_url = network.url();
+    work("mail");
+    workers->start();
+    ASSERT_TRUE(eventually([&] { return !admin().workers().empty(); }));
+    network.hold_answers();
+    network.cut();
+    sql("UPDATE jobs SET queue = 'mail'");
+    expect_reason(1, "workers_unresponsive");
+    expect(1, "no_worker", "queue mail");
+    network.hold_answers(false);
+    workers.reset();
+}
+
+TEST_P(DrillOnPostgres, row_level_security_hides_a_job) {
+    create_user();
+    work();
+    after_startup([&] {
+        sql("ALTER TABLE jobs ENABLE ROW LEVEL SECURITY; CREATE POLICY tenant ON jobs USING (id <> 7)");
+    });
+    expect_stall(7, "row_security", "tenant (id <> 7)");
+    const Admin as_worker(*workers, table);
+    EXPECT_NE(as_worker.explain(7).reasons[0].message.find("row-level"), std::string::npos);
+    EXPECT_TRUE(warnings_of(as_worker, {}).starts_with("row_security"));
+    sql("CREATE POLICY workers ON jobs TO " + user + " USING (true)");
+    ASSERT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(warnings_of(as_worker, {}), "");
+}
+
+TEST_P(DrillOnPostgres, the_workers_user_is_read_only) {
+    create_user();
+    sql("ALTER ROLE " + user + " SET default_transaction_read_only = on");
+    Broker connected(worker_url, options());
+    EXPECT_NE(Admin(connected, table).info().read_only_reason, "");
+    expect_stall(1, "read_only", user);
+    EXPECT_EQ(admin().show(1)->problems.at(0).code, "read_only");
+}
+
+TEST_P(DrillOnPostgres, a_remote_server_is_not_verified) {
+    const RelayTo network(database());
+    Broker remote(
+        network.url_with("db.example.com:" + network.port()) + "?hostaddr=127.0.0.1", options());
+    await_text(
+        [&] { return warnings_of(Admin(remote, table), {}); }, "unverified_tls", "verify-full");
+}
+
+// A base class, so that the server outlives the fixture's database.
+struct DrillsServer {
+    std::optional<PrivateServer> own_server;
+};
+class DrillOnOwnServer : protected DrillsServer, public Drill {
+protected:
+    void SetUp() override {
+        ROWQ_SKIP_IF(missing(GetParam().server));
+        own_server.emplace(GetParam().server);
+        Drill::SetUp();
+    }
+    void set_read_only(const std::string& value) {
+        sql(of("ALTER SYSTEM SET default_transaction_read_only = ", "",
+               "SET GLOBAL super_read_only = ") +
+            value);
+        if (postgres()) sql("SELECT pg_reload_conf()");
+    }
+};
+ROWQ_CASES(DrillOnOwnServer, drill_cells({"postgres_lease", "mysql_lease"}));
+
+TEST_P(DrillOnOwnServer, the_database_becomes_read_only) {
+    hang_in_job_1();
+    expect_reason(2, "workers_busy");
+    set_read_only("on");
+    expect_stall(2, "read_only");
+    set_read_only("off");
+}
+
+// The backlog is old, some attempts fail, a limit is reached, and urgent jobs starve job 1.
+TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
+    insert_range(session(), 51, 5'000);
+    sql("UPDATE jobs SET priority = 1, retry_after = '2019-01-01 00:00:00.000000' WHERE id = 1");
+    admin().set_limit({.queue = "q", .rate = Rate{100, 1s}});
+    work_with([](const std::string& payload) {
+        std::this_thread::sleep_for(20ms);
+        if (payload.ends_with('7')) throw std::runtime_error("bad address");
+    })
+        .workers(4)
+        .backoff(1h, 1h);
+    workers->start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    for (int i = 0; i < 5; ++i) EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
+}} // namespace rowq::test

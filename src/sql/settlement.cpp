@@ -185,7 +185,7 @@ SettlementPlan settlement_plan(const TableSql& t) {
         t, {clear_lease(t, t.lease_time(Parameter::released_lease)),
             refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
     plan.release_later =
-        t.has(Role::due_at) ? update_steps(t, {delay, refund("1"), clear_lease(t)}) : plan.release;
+        t.has(Role::due_at) ? update_steps(t, {delay, refund("1"), clear_lease(t), set_failure(t)}) : plan.release;
     if (t.dead_letter.empty()) {
         if (t.table.has_dead_state())
             plan.dead_letter = update_steps(

@@ -67,13 +67,14 @@ public:
     }
 
     // The warnings and errors, except those that other tests or the test servers' settings cause.
+    // These tests leave old jobs without workers; the drill covers stalled queues.
     [[nodiscard]] std::string own_problems() const {
-        const std::set<std::string> server_wide{
-            "unsafe_durability", "old_transaction", "purge_lag", "connection_headroom"};
+        const std::set<std::string> unrelated{
+            "unsafe_durability", "old_transaction", "purge_lag", "connection_headroom", "queue_stalled"};
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];
-            if (finding.severity != Severity::info && !server_wide.contains(finding.code))
+            if (finding.severity != Severity::info && !unrelated.contains(finding.code))
                 problems += lines_[i] + "\n";
         }
         return problems;
@@ -321,7 +322,7 @@ TEST_P(DoctorOnEachDatabase, reports_queues_without_workers_pauses_and_stuck_job
     add({.id = 1, .queue = "it's mail"});
     add({.id = 2, .queue = "later", .due = far_future});
     const auto idle = examine();
-    EXPECT_TRUE(idle.has("warning no_worker", "rowq work --queue 'it'\\''s mail'"));
+    EXPECT_TRUE(idle.has("warning no_worker", "rowq --table jobs work --queue 'it'\\''s mail'"));
     EXPECT_FALSE(idle.has("warning no_worker", "later"));
     EXPECT_FALSE(examine({.max_due_age = 24h * 365 * 90}).has("warning no_worker"));
 

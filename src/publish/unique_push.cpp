@@ -60,6 +60,7 @@ private:
     db::Results work(db::Transaction& in);
     [[nodiscard]] std::vector<std::string_view> pending_keys() const;
     void observe_windows(db::Transaction& in);
+    [[nodiscard]] bool expects_new_keys(db::Transaction& in) const;
     [[nodiscard]] Jobs find_existing(db::Transaction& in, bool is_first) const;
     void decode(const db::Result& rows, Jobs& jobs) const;
     [[nodiscard]] bool lock_waiting(db::Transaction& in, Jobs& jobs);
@@ -114,6 +115,8 @@ std::vector<PushResult> UniquePush::execute() {
             if (transaction_.is_callers || !lost_race(error)) throw;
         }
     }
+    *table_.had_duplicates = std::ranges::any_of(
+        entries_, [](const auto& one) { return one.second.outcome == PushOutcome::duplicate; });
     std::vector<PushResult> results;
     for (const auto& key : keys_) {
         const Entry& entry = entries_.at(key);
@@ -174,7 +177,7 @@ db::Results UniquePush::work(db::Transaction& in) {
                 "the jobs of a unique key keep changing, or a trigger or policy hides them: repeat "
                 "the transaction",
                 {.retryable = true, .cause = ErrorCause::conflict});
-        auto jobs = find_existing(in, round == 0);
+        auto jobs = round == 0 && expects_new_keys(in) ? Jobs() : find_existing(in, round == 0);
         if (!lock_waiting(in, jobs)) continue;
         const auto rows = apply_policy(in, jobs);
         // On MySQL, an insert that succeeds has inserted all its rows.
@@ -217,6 +220,16 @@ void UniquePush::observe_windows(db::Transaction& in) {
         entry.id = number && std::to_string(*number) == text ? Id(*number) : Id(text);
         entry.outcome = PushOutcome::duplicate;
     }
+}
+
+// On MySQL, looking a batch's keys up costs half as much as inserting it. While no job is deferred,
+// the insert itself fails for any key that is taken, and the next try looks them up.
+bool UniquePush::expects_new_keys(db::Transaction& in) const {
+    if (!is_mysql_ || !keeps_ || transaction_.is_callers || keys_.size() == 1 || lost_races_ > 0 ||
+        *table_.had_duplicates)
+        return false;
+    const std::array find{query::bind(table_.jobs.any_deferred, {.queue = queue_})};
+    return in.run(find).front().rows() == 0;
 }
 
 // The broker's connection sees the latest commits at any isolation level of the caller, and leaves

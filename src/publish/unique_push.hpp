@@ -4,9 +4,12 @@
 #include "publish/inserts.hpp"
 #include "sql/unique_keys.hpp"
 
+#include <atomic>
+#include <memory>
+
 namespace rowq::detail {
 
-// What a publisher learns about its table at its first unique push. Immutable.
+// What a publisher learns about its table at its first unique push. Thread safe.
 struct UniqueTable {
     using Read = std::function<db::Result(const std::string& statement)>;
     // Throws `schema` or `invalid_config`, with the remedy, if the table cannot have unique jobs.
@@ -19,6 +22,8 @@ struct UniqueTable {
     sql::Catalog catalog;
     sql::Statement
         find_one; // sql::select_existing_jobs() for one key, which is its first parameter
+    std::unique_ptr<std::atomic<bool>> had_duplicates =
+        std::make_unique<std::atomic<bool>>(); // in the last batch
 };
 
 // Where a push writes.

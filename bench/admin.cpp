@@ -156,7 +156,7 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
         first_pages(admin, shape.name == "queues" ? "tenant-9" : "default"),
         later_pages(admin),
         {list({.search = "absent"}), list({.state = JobState::dead, .error = "absent"})},
-        {[&] { static_cast<void>(admin.dead_by_error()); }},
+        {[&] { static_cast<void>(admin.error_groups()); }},
         {[&] { static_cast<void>(admin.show(last)); }},
         {[&] { static_cast<void>(admin.info()); }, [&] { static_cast<void>(admin.workers()); },
          [&] { static_cast<void>(admin.activity()); }},

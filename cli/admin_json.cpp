@@ -73,6 +73,7 @@ json AdminJson::of(const JobInfo& job) const {
     if (job.due_at) object["due_at"] = time_text(*job.due_at);
     if (job.worker) object["worker"] = *job.worker;
     if (job.last_error) object["last_error"] = *job.last_error;
+    if (job.last_error) object["error_summary"] = error_summary(*job.last_error);
     if (job.payload) object["payload"] = *job.payload;
     if (job.payload_truncated) object["payload_truncated"] = true;
     return object;
@@ -93,8 +94,13 @@ json AdminJson::of(const JobDetails& details) const {
 }
 
 json AdminJson::of(const ErrorGroup& group) const {
-    json object{{"error", group.error}, {"queues", group.queues}};
-    put_count(object, "count", group.count);
+    json object{
+        {"fingerprint", group.fingerprint}, {"summary", group.summary}, {"queues", group.queues}};
+    put_text(object, "kind", group.kind);
+    put_count(object, "dead", group.dead);
+    put_count(object, "retrying", group.retrying);
+    if (group.first_seen) object["first_seen"] = time_text(*group.first_seen);
+    if (group.last_seen) object["last_seen"] = time_text(*group.last_seen);
     if (group.example) object["example"] = id(*group.example);
     return object;
 }
@@ -195,6 +201,16 @@ json AdminJson::of(const Activity& activity) {
     if (activity.mean_wait) object["mean_wait_seconds"] = in_seconds(*activity.mean_wait);
     if (activity.max_wait) object["max_wait_seconds"] = in_seconds(*activity.max_wait);
     return object;
+}
+
+json AdminJson::of(const RunStats& stats) {
+    return {
+        {"queue", stats.queue},
+        {"kind", stats.kind},
+        {"runs", stats.runs},
+        {"failed", stats.failed},
+        {"mean_run_seconds", in_seconds(stats.mean_run_time)},
+        {"max_run_seconds", in_seconds(stats.max_run_time)}};
 }
 
 json AdminJson::of(const TableInfo& table) {

@@ -24,6 +24,7 @@ public:
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);
     [[nodiscard]] static nlohmann::json of(const Activity& activity);
+    [[nodiscard]] static nlohmann::json of(const RunStats& stats);
     [[nodiscard]] static nlohmann::json of(const ScheduleInfo& info);
     [[nodiscard]] static nlohmann::json of(const TableInfo& table);
     [[nodiscard]] static nlohmann::json of(const DoctorReport& report);

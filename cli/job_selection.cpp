@@ -27,7 +27,12 @@ void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>
         ->check(reject_empty_text);
     command.add_option("--search", search, "Only jobs with this text in the payload or last error")
         ->check(reject_empty_text);
-    for (const char* name : {"--state", "--queue", "--kind", "--error", "--search"})
+    command
+        .add_option(
+            "--fingerprint", fingerprint, "Only the jobs of this error group; see rowq errors")
+        ->check(reject_empty_text);
+    for (const char* name :
+         {"--state", "--queue", "--kind", "--error", "--search", "--fingerprint"})
         command.get_option(name)->group("Filters");
 }
 
@@ -43,13 +48,15 @@ void JobSelection::add_ids(CLI::App& command) {
     auto* named = command.add_option("ids", ids, "The ids of the jobs");
     auto* every = command.add_flag("--all", all, "All jobs that the command applies to");
     named->excludes(every);
-    for (const char* name : {"--state", "--queue", "--kind", "--error", "--search", "--limit"}) {
+    for (const char* name :
+         {"--state", "--queue", "--kind", "--error", "--search", "--fingerprint", "--limit"}) {
         if (auto* option = command.get_option_no_throw(name)) named->excludes(option);
     }
 }
 
 void JobSelection::require_any() const {
-    if (ids.empty() && state.empty() && !queue && !kind && !error && !search && !all)
+    if (ids.empty() && state.empty() && !queue && !kind && !error && !search && !fingerprint &&
+        !all)
         throw UsageError("no jobs are selected: give ids, a filter such as --queue, or --all");
 }
 
@@ -63,7 +70,7 @@ std::vector<Id> JobSelection::distinct_ids() const {
 }
 
 JobFilter JobSelection::filter() const {
-    return {parse_job_state(state), queue, distinct_ids(), error, search, kind};
+    return {parse_job_state(state), queue, distinct_ids(), error, search, kind, fingerprint};
 }
 
 void blame_arguments(const std::function<void()>& command) try {

@@ -85,7 +85,8 @@ void parse_literally(CLI::App& app, std::span<char*> given) {
 // Whether the command may be repeated without checking what its last run has committed.
 bool is_repeatable(const CLI::App& app) {
     return std::ranges::any_of(
-        std::array{"adopt", "doctor", "explain", "ls", "show", "stats", "ui", "work", "workers"},
+        std::array{
+            "adopt", "doctor", "errors", "explain", "ls", "show", "stats", "ui", "work", "workers"},
         [&](const char* name) { return app.got_subcommand(name); });
 }
 
@@ -101,7 +102,8 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
     };
     add_group("Run jobs", {add_init, add_push, add_work, add_schedule});
     add_group(
-        "Inspect", {add_stats, add_ls, add_show, add_explain, add_workers, add_doctor, add_ui});
+        "Inspect",
+        {add_stats, add_ls, add_errors, add_show, add_explain, add_workers, add_doctor, add_ui});
     add_group("Change jobs", {add_retry, add_move, add_redrive, add_cancel, add_delete, add_purge});
     add_group("Control queues", {add_pause, add_resume, add_limit});
     add_group("Prepare a database", {add_adopt, add_migrate, add_register, add_bench});

@@ -32,6 +32,7 @@ void add_pause(CLI::App& app, const GlobalOptions& globals);
 void add_resume(CLI::App& app, const GlobalOptions& globals);
 void add_limit(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);
+void add_errors(CLI::App& app, const GlobalOptions& globals);
 void add_show(CLI::App& app, const GlobalOptions& globals);
 void add_stats(CLI::App& app, const GlobalOptions& globals);
 void add_retry(CLI::App& app, const GlobalOptions& globals);

@@ -43,7 +43,9 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
                 cells.back().begin() + 2,
                 job.kind.empty() ? "-" : shortened(job.kind, max_preview));
         if (workers) cells.back().push_back(job.worker.value_or("-"));
-        if (errors) cells.back().push_back(shortened(job.last_error.value_or("-"), max_preview));
+        if (errors)
+            cells.back().push_back(
+                shortened(error_summary(job.last_error.value_or("-")), 2 * max_preview));
         if (payloads)
             cells.back().push_back(job.payload.value_or("") + (job.payload_truncated ? "..." : ""));
     }
@@ -84,7 +86,8 @@ void list_pages(
 void run(const GlobalOptions& globals, const LsCommand& command) {
     const JobSelection& jobs = command.jobs;
     const bool moved = !jobs.dead_letter.empty();
-    if (moved && jobs.state != "dead") throw UsageError("--dead-letter needs --state dead");
+    if (moved && jobs.state != "dead" && !jobs.fingerprint)
+        throw UsageError("--dead-letter needs --state dead or --fingerprint");
     static_cast<void>(resolve_queue(describe(globals), jobs.queue));
     const AdminSession session(globals, {jobs.dead_letter});
     JobQuery query{.filter = jobs.filter(), .cursor = command.cursor};
@@ -94,7 +97,7 @@ void run(const GlobalOptions& globals, const LsCommand& command) {
     if (jobs.state == "dead" && !moved && !table.has_dead_state)
         throw UsageError("--state dead: the table has no failed_at column or dead status; "
                          "pass the same --dead-letter as to \"rowq work\"");
-    if (moved && table.has_queues) query.filter.queue = jobs.dead_letter;
+    if (moved && table.has_queues && !jobs.fingerprint) query.filter.queue = jobs.dead_letter;
     blame_arguments([&] { list_pages(globals, command, session.admin, query); });
 }
 

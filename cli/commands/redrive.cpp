@@ -68,7 +68,8 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const AdminSession session(globals, {jobs.dead_letter});
     const auto table = session.admin.info();
     auto filter = jobs.filter();
-    if (!jobs.dead_letter.empty() && table.has_queues) filter.queue = jobs.dead_letter;
+    if (!jobs.dead_letter.empty() && table.has_queues && !jobs.fingerprint)
+        filter.queue = jobs.dead_letter;
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.redrive(filter, options, command.to);
     });

@@ -45,6 +45,17 @@ std::string backlog_change(const QueueStats& queue, const TableStats& before, Ti
     return fmt::format("{:+.0f}", static_cast<double>(*later - *earlier) / elapsed.count());
 }
 
+// The jobs that the queue's kinds leave over. Empty if a count is inexact.
+std::optional<Count> count_without_kind(const QueueStats& queue, JobState state) {
+    auto rest = queue.count(state);
+    if (!rest) return std::nullopt;
+    for (const auto& kind : queue.kinds) {
+        if (kind.jobs.at(state).accuracy != Count::Accuracy::exact) return std::nullopt;
+        rest->value -= kind.jobs.at(state).value;
+    }
+    return rest;
+}
+
 void print_stats_table(const TableStats& stats, const std::optional<TableStats>& before) {
     const bool live = std::ranges::any_of(
         stats.queues, [](const auto& each) { return each.workers.has_value(); });
@@ -81,6 +92,13 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
             };
             add_row("  " + kind.kind, count_of, kind.oldest_due);
         }
+        constexpr std::size_t max_listed_kinds = 100; // see QueueStats::kinds
+        const auto rest = [&](JobState state) { return count_without_kind(queue, state); };
+        const auto has_rest = [&](JobState state) {
+            return rest(state).value_or(Count()).value > 0;
+        };
+        if (!queue.kinds.empty() && std::ranges::any_of(states, has_rest))
+            add_row(queue.kinds.size() == max_listed_kinds ? "  (other)" : "  (no kind)", rest, {});
     }
     std::vector<std::string> head{cells.size() > stats.queues.size() ? "QUEUE/KIND" : "QUEUE"};
     for (const JobState state : states) {

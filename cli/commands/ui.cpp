@@ -127,6 +127,17 @@ void add_ui(CLI::App& app, const GlobalOptions& globals) {
         "--token-file", command->token_file,
         "A file with the token that clients must send. Default: ROWQ_UI_TOKEN, or none");
     ui->add_flag("--read-only", access.read_only, "Refuse every change");
+    auto& redaction = command->dashboard.redaction;
+    auto* redact =
+        ui->add_option(
+              "--redact", redaction.fields,
+              "Hide payload fields whose names contain this text, or '*' for all; may be repeated")
+            ->allow_extra_args(false)
+            ->delimiter(',');
+    ui->add_flag(
+          "--show-errors", redaction.shows_errors,
+          "With --redact: show errors and diagnoses, although they may quote hidden values")
+        ->needs(redact);
     ui->add_option(
           "--allow-host", access.allowed_hosts,
           "A host name by which browsers reach the dashboard; may be repeated")

@@ -19,7 +19,7 @@ namespace rowq::cli::dashboard {
 namespace {
 
 // All of them are index.html. web/navigation.js has the same list.
-constexpr std::array<std::string_view, 7> page_paths{"/",          "/jobs",    "/job",   "/dead",
+constexpr std::array<std::string_view, 7> page_paths{"/",          "/jobs",    "/job",   "/errors",
                                                      "/schedules", "/workers", "/doctor"};
 
 // Trusted Types make the browser refuse innerHTML and the like, so text cannot become markup.
@@ -79,15 +79,21 @@ Dashboard::Dashboard(LazyAdmin& admin, DashboardOptions options)
     : admin_(admin), options_(std::move(options)) {}
 
 http::Response Dashboard::handle(const http::Request& request) {
+    // A database quotes values in its errors, such as that of a duplicate key.
+    const auto failure_response = [&](const ApiError& error) {
+        if (error.status == 400 || !redaction_.hides_errors()) return api_error_response(error);
+        return api_error_response(
+            {error.status, error.code, "the error is redacted: to see it, use the rowq command"});
+    };
     http::Response response;
     try {
         response = route(request);
     } catch (const ApiError& error) {
         response = api_error_response(error);
     } catch (const Error& error) {
-        response = api_error_response(to_api_error(error));
+        response = failure_response(to_api_error(error));
     } catch (const std::exception& error) {
-        response = api_error_response({500, "failed", error.what()});
+        response = failure_response({500, "failed", error.what()});
     }
     response.headers.emplace_back("Content-Security-Policy", content_security_policy);
     response.headers.emplace_back("Cross-Origin-Opener-Policy", "same-origin");
@@ -120,15 +126,19 @@ http::Response Dashboard::route(const http::Request& request) {
 std::string Dashboard::read(const OpenApi::Call& call, const http::Request& request) {
     const bool refresh = request.header("cache-control") == "no-cache";
     return cache_.get(call.operation + json_text(call.arguments), refresh, [&] {
-        auto result = find_operation(call.operation)(admin_.get(), call.arguments);
-        if (call.operation == "getInfo") result["read_only"] = options_.access.read_only;
+        auto result = run_operation(call.operation, admin_.get(), call.arguments, redaction_);
+        if (call.operation == "getInfo") {
+            result["read_only"] = options_.access.read_only;
+            result["redacts"] = redaction_.is_on();
+            result["hides_errors"] = redaction_.hides_errors();
+        }
         return json_text(result);
     });
 }
 
 std::string Dashboard::change(const OpenApi::Call& call) {
     const auto run = [&] {
-        return json_text(find_operation(call.operation)(admin_.get(), call.arguments));
+        return json_text(run_operation(call.operation, admin_.get(), call.arguments, redaction_));
     };
     if (call.arguments.value("dry_run", false)) return run();
     const auto finish = [&](const std::string& outcome) {

@@ -4,6 +4,7 @@
 #include "dashboard/access_policy.hpp"
 #include "dashboard/lazy_admin.hpp"
 #include "dashboard/openapi.hpp"
+#include "dashboard/redaction.hpp"
 #include "dashboard/result_cache.hpp"
 #include "http/server.hpp"
 
@@ -13,6 +14,7 @@ namespace rowq::cli::dashboard {
 
 struct DashboardOptions {
     AccessPolicy access = {};
+    RedactionOptions redaction = {};
     std::string path_prefix = {}; // empty, or like "/rowq" without a trailing slash
     bool logs_changes = true;     // on standard error
 };
@@ -34,6 +36,7 @@ private:
     LazyAdmin& admin_;
     const DashboardOptions options_;
     const OpenApi api_;
+    Redaction redaction_{options_.redaction};
     ResultCache cache_;
 };
 

@@ -43,7 +43,8 @@ JobFilter filter_of(const json& arguments) {
         .queue = text_of(arguments, "queue"),
         .error = text_of(arguments, "error"),
         .search = text_of(arguments, "search"),
-        .kind = text_of(arguments, "kind")};
+        .kind = text_of(arguments, "kind"),
+        .fingerprint = text_of(arguments, "fingerprint")};
     if (arguments.contains("ids")) {
         for (const auto& id : arguments.at("ids")) filter.ids.emplace_back(id.get<std::string>());
     }
@@ -58,7 +59,7 @@ BulkOptions bulk_options_of(const json& arguments) {
 
 void shorten_texts(JobInfo& job, std::size_t max_bytes) {
     job.kind = shortened(job.kind, max_bytes);
-    if (job.last_error) job.last_error = shortened(*job.last_error, max_bytes);
+    if (job.last_error) job.last_error = shortened_error(*job.last_error, max_bytes);
     for (auto& failure : job.errors) failure.message = shortened(failure.message, max_bytes);
 }
 
@@ -85,15 +86,24 @@ json get_activity(const Admin& admin, const json& arguments) {
     return {{"minutes", to_api_array(admin.activity(text_of(arguments, "queue"), period))}};
 }
 
-json list_jobs(const Admin& admin, const json& arguments) {
+// Redaction needs whole payloads, so it comes before they are cut.
+json list_jobs(const Admin& admin, const json& arguments, Redaction& redaction) {
     auto page = admin.list(
         {.filter = filter_of(arguments),
          .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
          .cursor = text_of(arguments, "cursor").value_or(""),
-         .payload_bytes = max_preview_bytes});
+         .payload_bytes = redaction.is_on() ? max_value_bytes : max_preview_bytes});
     for (auto& job : page.jobs) shorten_texts(job, max_preview_bytes);
     json result{{"now", time_text(page.now)}, {"jobs", to_api_array(page.jobs)}};
     if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
+    redaction.apply(result);
+    for (auto& job : result["jobs"]) {
+        const auto payload = job.value("payload", "");
+        if (payload.size() <= max_preview_bytes) continue;
+        const auto preview = shortened(payload, max_preview_bytes);
+        job["payload"] = preview.substr(0, preview.rfind("..."));
+        job["payload_truncated"] = true;
+    }
     return result;
 }
 
@@ -123,7 +133,16 @@ json explain_job(const Admin& admin, const json& arguments) {
 }
 
 json list_errors(const Admin& admin, const json& arguments) {
-    return {{"groups", to_api_array(admin.dead_by_error(text_of(arguments, "queue")))}};
+    constexpr std::size_t max_groups = 200;
+    auto groups = admin.error_groups(filter_of(arguments));
+    const bool more = groups.size() > max_groups;
+    if (more) groups.resize(max_groups);
+    return {{"groups", to_api_array(groups)}, {"more", more}};
+}
+
+json get_run_stats(const Admin& admin, const json& arguments) {
+    const std::chrono::minutes period(arguments.value("minutes", 60));
+    return {{"run_stats", to_api_array(admin.run_stats(period))}};
 }
 
 json list_workers(const Admin& admin, const json&) {
@@ -220,12 +239,13 @@ json delete_jobs(const Admin& admin, const json& arguments) {
 
 } // namespace
 
-Operation find_operation(std::string_view id) {
+json run_operation(std::string_view id, const Admin& admin, json arguments, Redaction& redaction) {
+    using Operation = json (*)(const Admin&, const json&);
     static constexpr std::pair<std::string_view, Operation> operations[] = {
         {"getInfo", get_info},
         {"listQueues", list_queues},
         {"getActivity", get_activity},
-        {"listJobs", list_jobs},
+        {"getRunStats", get_run_stats},
         {"getJob", get_job},
         {"explainJob", explain_job},
         {"listErrors", list_errors},
@@ -246,8 +266,13 @@ Operation find_operation(std::string_view id) {
         {"pauseSchedule", pause_schedule},
         {"resumeSchedule", resume_schedule},
         {"runSchedule", run_schedule}};
+    redaction.admit(arguments);
+    if (id == "listJobs") return list_jobs(admin, arguments, redaction);
     for (const auto& operation : operations) {
-        if (operation.first == id) return operation.second;
+        if (operation.first != id) continue;
+        auto result = operation.second(admin, arguments);
+        redaction.apply(result);
+        return result;
     }
     throw std::logic_error("the API has no operation " + std::string(id));
 }

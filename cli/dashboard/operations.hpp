@@ -1,6 +1,8 @@
 // The operations of the JSON API. Each is a thin client of rowq::Admin.
 #pragma once
 
+#include "dashboard/redaction.hpp"
+
 #include <rowq/admin.hpp>
 
 #include <nlohmann/json_fwd.hpp>
@@ -9,10 +11,9 @@
 
 namespace rowq::cli::dashboard {
 
-// `arguments` holds the query parameters or the request body, and matches the OpenAPI document.
-using Operation = nlohmann::json (*)(const Admin& admin, const nlohmann::json& arguments);
-
-// Finds the implementation of an `operationId`. Throws std::logic_error if there is none.
-[[nodiscard]] Operation find_operation(std::string_view id);
+// Runs the operation with this `operationId`, and returns its redacted result. `arguments` holds the
+// query parameters or the request body, and matches the OpenAPI document.
+[[nodiscard]] nlohmann::json run_operation(
+    std::string_view id, const Admin& admin, nlohmann::json arguments, Redaction& redaction);
 
 } // namespace rowq::cli::dashboard

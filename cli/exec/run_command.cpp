@@ -64,7 +64,7 @@ CommandResult run_command(
     if (WIFSIGNALED(status)) end.signal = WTERMSIG(status);
     const auto give_up = [&] { return is_overdue() || should_terminate(); };
     if (stdout_relay) static_cast<void>(stdout_relay->finish(give_up));
-    if (relay) end.stderr_tail = relay->finish(give_up);
+    if (relay) end.stderr_text = relay->finish(give_up);
     return end;
 }
 

@@ -22,7 +22,7 @@ struct Command {
     std::string cwd; // empty: that of this process
     std::optional<std::chrono::milliseconds> timeout;
     bool stdout_to_stderr = false;    // redirects standard output to standard error
-    bool captures_stderr = false;     // fills CommandResult::stderr_tail
+    bool captures_stderr = false;     // fills CommandResult::stderr_text
     std::optional<LogLine> json_line; // wraps each line that goes to standard error
 };
 
@@ -32,7 +32,7 @@ struct CommandResult {
     int signal = 0;    // if a signal ended it
     bool timed_out = false;
     bool terminated = false;
-    std::string stderr_tail;
+    std::string stderr_text;
 };
 
 // Runs the command in a new process session. To terminate it, sends SIGTERM to the whole session

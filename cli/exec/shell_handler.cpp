@@ -5,6 +5,7 @@
 
 #include <rowq/config.hpp>
 #include <rowq/schedule.hpp>
+#include <rowq/text.hpp>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -235,13 +236,19 @@ Outcome ShellHandler::run(Command command, std::span<const Delivery> deliveries)
 
 // Standard error goes into the failure's details, because the log already shows it.
 Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& file) const {
-    if (end.timed_out || end.terminated || end.signal != 0)
-        throw JobFailure(failure_reason(end), std::nullopt, end.stderr_tail);
+    // Shortens the output once, rather than for each job of a batch.
+    const auto failure = [&](std::optional<Outcome> next) {
+        constexpr std::size_t max_recorded_bytes = 2'000;
+        const auto reason = failure_reason(end);
+        const auto message = shortened_error(reason + ": " + end.stderr_text, max_recorded_bytes);
+        return JobFailure(reason, next, message.substr(reason.size() + 2));
+    };
+    if (end.timed_out || end.terminated || end.signal != 0) throw failure(std::nullopt);
     auto outcome = file.read();
     if (outcome && outcome->kind() != Outcome::Kind::retry_after) return *outcome;
     if (!outcome && end.exit_code == EX_OK) return ack();
     if (!outcome && end.exit_code == EX_DATAERR) outcome = dead_letter();
-    throw JobFailure(failure_reason(end), outcome, end.stderr_tail);
+    throw failure(outcome);
 }
 
 std::string ShellHandler::failure_reason(const CommandResult& end) const {

@@ -19,8 +19,8 @@ namespace rowq::cli {
 
 namespace {
 
-// Leaves room for the exit status within the 2,000 bytes of a recorded message.
-constexpr std::size_t max_stderr_tail = 1'900;
+// This much is kept from each end of the output, because the cause of a failure may be at either.
+constexpr std::size_t kept_stderr_bytes = 256 * 1024;
 constexpr std::size_t max_open_line = 65'536;
 
 // Discards the text if standard error is closed or its disk is full.
@@ -44,7 +44,7 @@ struct StderrRelay::State {
     std::optional<LogLine> json_line;
     std::mutex mutex; // guards what follows, and reads from the pipe
     std::condition_variable progressed;
-    std::string tail;
+    std::string kept;
     std::uint64_t bytes_read = 0;
     std::uint64_t bytes_passed = 0;
     std::string open_line; // held back until its end arrives
@@ -80,8 +80,9 @@ struct StderrRelay::State {
             if (size < 0) continue;
             const std::string_view text(buffer.data(), static_cast<std::size_t>(size));
             bytes_read += text.size();
-            tail += text;
-            if (tail.size() > max_stderr_tail) tail.erase(0, tail.size() - max_stderr_tail);
+            kept += text;
+            if (kept.size() > 3 * kept_stderr_bytes)
+                kept.replace(kept_stderr_bytes, kept.size() - 2 * kept_stderr_bytes, "...");
             const auto ready = take_ready(text);
             lock.unlock();
             pass_on(ready);
@@ -114,13 +115,12 @@ std::string StderrRelay::finish(const std::function<bool()>& give_up) {
     while (!state_->progressed.wait_for(lock, std::chrono::milliseconds(500), all_passed)) {
         if (give_up()) break;
     }
-    auto tail = state_->tail.substr(0, state_->tail.find_last_not_of(" \t\r\n") + 1);
-    if (state_->bytes_read > max_stderr_tail) tail.insert(0, 3, '.');
+    auto kept = state_->kept.substr(0, state_->kept.find_last_not_of(" \t\r\n") + 1);
     state_->finished = true;
     const auto rest = all_passed() ? state_->take_ready("") : "";
     lock.unlock();
     state_->pass_on(rest);
-    return tail;
+    return kept;
 }
 
 } // namespace rowq::cli

@@ -1,4 +1,4 @@
-// Passes a command's standard error through and keeps its tail.
+// Passes a command's standard error through and keeps its beginning and its end.
 #pragma once
 
 #include "file_descriptor.hpp"
@@ -25,7 +25,7 @@ public:
     [[nodiscard]] Descriptor take_input() noexcept { return std::move(input_); }
 
     // Waits until the output so far has been passed on, or until `give_up` returns true, and
-    // returns its tail. Does not wait for the pipe to be closed.
+    // returns what was kept. Does not wait for the pipe to be closed.
     [[nodiscard]] std::string finish(const std::function<bool()>& give_up);
 
 private:

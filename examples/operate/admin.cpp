@@ -40,8 +40,8 @@ int main() {
         query.cursor = page.next_cursor;
     } while (!query.cursor.empty());
 
-    const auto most_common = admin.dead_by_error().front();
-    support::expect(admin.redrive({.error = most_common.error}) == 2, "two jobs are due again");
+    const auto outage = admin.error_groups({.search = "server down"}).front();
+    support::expect(admin.redrive({.fingerprint = outage.fingerprint}) == 2, "two jobs are due");
     support::expect(admin.delete_all({.search = "nobody"}) == 1, "the third is deleted");
 
     const auto mail = admin.stats().queues.front();

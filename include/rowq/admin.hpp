@@ -36,9 +36,11 @@ struct JobFilter {
     std::optional<JobState> state = {};     ///< default: any state
     std::optional<std::string> queue = {};  ///< default: any queue
     std::vector<Id> ids = {};               ///< an integer id may be given as text
-    std::optional<std::string> error = {};  ///< the exact last error, as in ErrorGroup::error
+    std::optional<std::string> error = {};  ///< the exact last error
     std::optional<std::string> search = {}; ///< occurs in the payload or the last error
     std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
+    /// The jobs of this ErrorGroup. Without `state`, selects only dead and retrying jobs.
+    std::optional<std::string> fingerprint = {};
 };
 
 /// Asks for one page of jobs.
@@ -133,10 +135,10 @@ public:
     /// Returns one job with all its columns, or std::nullopt if there is none.
     [[nodiscard]] std::optional<JobDetails> show(const Id& id) const;
 
-    /// Groups dead jobs by their last error, the largest group first.
-    /// @param queue Default: all queues.
-    [[nodiscard]] std::vector<ErrorGroup> dead_by_error(
-        const std::optional<std::string>& queue = {}) const;
+    /// Groups dead and retrying jobs by error_fingerprint(), the group that was seen last first.
+    /// Reads up to about 10,000 jobs per state. If there are more, counts are lower bounds.
+    /// @param filter Its state must be `dead`, `retrying` or empty, which means both.
+    [[nodiscard]] std::vector<ErrorGroup> error_groups(const JobFilter& filter = {}) const;
 
     /// Returns one entry per minute, oldest first, ending with the current minute. Workers report
     /// every 5 s. Needs the control tables.
@@ -144,6 +146,12 @@ public:
     /// @param period 1 min to 24 h, which is how long the counters are kept.
     [[nodiscard]] std::vector<Activity> activity(
         const std::optional<std::string>& queue = {},
+        std::chrono::minutes period = std::chrono::minutes(60)) const;
+
+    /// Returns the run time and failures of each queue and kind that had runs, in name order and at
+    /// most 5,000. Workers report every 5 s. Needs the control tables.
+    /// @param period 1 min to 24 h, ending with the current minute.
+    [[nodiscard]] std::vector<RunStats> run_stats(
         std::chrono::minutes period = std::chrono::minutes(60)) const;
 
     /// Lists the live processes that subscribe to this table. Needs the control tables.

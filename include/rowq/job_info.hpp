@@ -145,12 +145,29 @@ struct TableStats {
     bool paused = false;                 ///< the whole table is paused
 };
 
-/// Dead jobs whose last error is the same.
+/// Dead and retrying jobs of one kind whose last errors have the same cause. Text is untrusted.
 struct ErrorGroup {
-    std::string error = {}; ///< pass it as JobFilter::error; empty if none was recorded
-    Count count = {};       ///< the jobs in the group
-    std::vector<std::string> queues = {}; ///< some of the queues that these jobs are in
-    std::optional<Id> example = {};       ///< one of the jobs
+    std::string fingerprint = {}; ///< see error_fingerprint(); pass it as JobFilter::fingerprint
+    std::string kind = {};        ///< its first 255 characters; empty if the jobs have none
+    std::string summary = {};     ///< the error_summary() of `example`; empty if it has no error
+    Count dead = {};              ///< the dead jobs, including dead letters
+    Count retrying = {};          ///< the jobs that are backing off
+    /// The earliest of the jobs' last failures. Empty if neither `errors` nor `failed_at` tells.
+    std::optional<Timestamp> first_seen = {};
+    std::optional<Timestamp> last_seen = {}; ///< the latest of them
+    std::vector<std::string> queues = {};    ///< up to 10 of the queues that these jobs are in
+    std::optional<Id> example = {};          ///< the job that failed last
+};
+
+/// The handler runs of one kind in one queue whose outcomes were committed within a period.
+struct RunStats {
+    std::string queue = {}; ///< empty without a queue column, or for a subscription to all queues
+    /// Empty for jobs without a kind. A subscription reports 50 kinds at once, and more as "(other)".
+    std::string kind = {};
+    std::int64_t runs = 0;                        ///< at least 1
+    std::int64_t failed = 0;                      ///< the runs that ended in a retry or a dead job
+    std::chrono::microseconds mean_run_time = {}; ///< see Event::run_time
+    std::chrono::microseconds max_run_time = {};  ///< the longest run
 };
 
 /// What the workers of a queue did in one minute.

@@ -29,7 +29,7 @@ class EventMetrics;
 /// read it through a MetricsExporter.
 ///
 /// @par Thread safety
-/// Safe to use from any thread. Only the first event of a subscription or kind allocates memory.
+/// Safe to use from any thread. Handling a job allocates memory only for a new subscription or kind.
 class ROWQ_API Metrics final : public Observer {
 public:
     /// @param next Receives every event after it is counted. May be null.

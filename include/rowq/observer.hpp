@@ -54,6 +54,9 @@ struct Event {
         /// The broker has connected again after an outage, or has moved to another host of its
         /// connection URL. `text` says which.
         reconnected,
+        /// `count` jobs were added to the queue that `subscription` names. In the application's
+        /// transaction, this is reported before the commit.
+        pushed,
     };
 
     Kind kind = Kind::opened;           ///< what happened

@@ -29,6 +29,22 @@ namespace rowq {
 /// anything was cut.
 [[nodiscard]] ROWQ_API std::string shortened(std::string_view text, std::size_t max_bytes);
 
+/// Returns the line of an error that names its cause, such as "KeyError: 'email'": one printable line
+/// of at most 1,100 bytes, which is empty if the error is blank.
+///
+/// Understands the stack traces of Python, Node.js, Java, Go and Ruby, also amid log output. Of other
+/// text, it takes the line that looks most like an error. See docs/operate/errors.md.
+[[nodiscard]] ROWQ_API std::string error_summary(std::string_view error);
+
+/// Returns 16 hexadecimal digits that are equal for jobs of one kind that failed for one cause: a
+/// hash of `kind` and of error_summary() without its ids, addresses, paths, times and quoted values.
+/// Another version of rowq may compute another fingerprint, so do not store it.
+[[nodiscard]] ROWQ_API std::string error_fingerprint(std::string_view kind, std::string_view error);
+
+/// Returns at most `max_bytes` bytes. A longer error becomes its cause, a line "[excerpt]" and the
+/// text around the cause. Its error_summary() stays the same if `max_bytes` is 1,100 or more.
+[[nodiscard]] ROWQ_API std::string shortened_error(std::string_view error, std::size_t max_bytes);
+
 /// Quotes any text as one word of a command that an operator may paste into a shell. The result
 /// has no backtick or double quote, and nothing that a terminal or a browser would show differently.
 [[nodiscard]] ROWQ_API std::string shell_word(std::string_view text);
@@ -43,7 +59,7 @@ namespace rowq {
 [[nodiscard]] ROWQ_API std::string format_timestamp(Timestamp instant);
 
 /// The inverse of format_timestamp(). Also accepts "T" for the space, fewer or no fractional
-/// digits, and a trailing "Z", "+02" or "+02:00". Returns std::nullopt for any other text.
+/// digits, and a trailing "Z", "+02", "+0200" or "+02:00". Returns std::nullopt for other text.
 [[nodiscard]] ROWQ_API std::optional<Timestamp> parse_timestamp(std::string_view text);
 
 } // namespace rowq

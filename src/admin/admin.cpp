@@ -1,6 +1,7 @@
 // Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
 #include "admin/bulk_change.hpp"
 #include "admin/doctor/doctor.hpp"
+#include "admin/error_groups.hpp"
 #include "admin/explain/explain.hpp"
 #include "admin/job_list.hpp"
 #include "admin/job_tables.hpp"
@@ -260,8 +261,8 @@ private:
 
     std::int64_t run(BulkChange::Statements statements) try {
         if (!ids_) return 0;
-        return BulkChange(source_, tables_, options_, std::move(statements), inputs_)
-            .run(*ids_, filter_);
+        return BulkChange(source_, tables_, options_, filter_, std::move(statements), inputs_)
+            .run(*ids_);
     } catch (const Error& error) {
         throw error.at(tables_.target().table.name(), "");
     }
@@ -276,6 +277,13 @@ private:
 
 [[noreturn]] void reject_argument(const TableSpec& table, std::string_view text) {
     throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
+}
+
+Timestamp first_minute_of(const Target& target, std::chrono::minutes period) {
+    using std::chrono::minutes;
+    if (period < minutes(1) || period > sql::counter_retention)
+        reject_argument(target.table, "the period of activity must be between 1 min and 24 h");
+    return std::chrono::floor<minutes>(target.now) - period + minutes(1);
 }
 
 void check_pausable(const TableSpec& table, const std::optional<std::string>& queue) {
@@ -341,8 +349,8 @@ std::optional<JobDetails> Admin::show(const Id& id) const {
     return admin::find_job(admin::JobTables(source_->open()), id);
 }
 
-std::vector<ErrorGroup> Admin::dead_by_error(const std::optional<std::string>& queue) const {
-    return admin::error_groups(admin::JobTables(source_->open()), queue);
+std::vector<ErrorGroup> Admin::error_groups(const JobFilter& filter) const {
+    return admin::error_groups(admin::JobTables(source_->open()), filter);
 }
 
 // Actions on many jobs.
@@ -381,11 +389,8 @@ std::vector<Activity> Admin::activity(
     const std::optional<std::string>& queue, std::chrono::minutes period) const {
     const auto target = source_->open();
     using std::chrono::milliseconds, std::chrono::minutes;
-    if (period < minutes(1) || period > detail::sql::counter_retention)
-        admin::reject_argument(
-            target.table, "the period of activity must be between 1 min and 24 h");
+    const Timestamp first = admin::first_minute_of(target, period);
     const Timestamp last = std::chrono::floor<minutes>(target.now);
-    const Timestamp first = last - period + minutes(1);
     auto counted = admin::require_shared_state(target.database, target.table, "reading activity")
                        .counters(queue, first);
     std::vector<Activity> all;
@@ -397,6 +402,13 @@ std::vector<Activity> Admin::activity(
         all.back().max_wait = milliseconds(c.max_wait_ms);
     }
     return all;
+}
+
+std::vector<RunStats> Admin::run_stats(std::chrono::minutes period) const {
+    const auto target = source_->open();
+    const Timestamp first = admin::first_minute_of(target, period);
+    return admin::require_shared_state(target.database, target.table, "reading run times")
+        .run_stats(first);
 }
 
 std::vector<WorkerInfo> Admin::workers() const {

@@ -1,5 +1,6 @@
 #include "admin/bulk_change.hpp"
 
+#include "admin/error_groups.hpp"
 #include "admin/scan_walker.hpp"
 #include "admin/source.hpp"
 #include "base/value_conversions.hpp"
@@ -25,20 +26,21 @@ constexpr std::chrono::milliseconds bulk_heartbeat_age{500};
 
 BulkChange::BulkChange(
     const Source& source, const JobTables& tables, const BulkOptions& options,
-    Statements statements, query::Inputs inputs)
+    const JobFilter& filter, Statements statements, query::Inputs inputs)
     : source_(source),
       tables_(tables),
       database_(tables.target().database),
       options_(options),
+      filter_(filter),
       statements_(std::move(statements)),
       inputs_(std::move(inputs)),
       live_(tables.live()) {}
 
-std::int64_t BulkChange::run(const std::vector<Id>& ids, const JobFilter& filter) {
+std::int64_t BulkChange::run(const std::vector<Id>& ids) {
     for (const auto& view : tables_.views()) reject_ambiguous(view, ids);
     for (const auto& view : tables_.views()) {
-        if (const auto listed = ids.empty() ? find_by_index(view, filter) : ids)
-            change_listed(view, *listed);
+        if (const auto listed = ids.empty() ? find_by_index(view) : ids)
+            change_listed(view, in_error_group(view, *listed));
         else
             change_table(view);
     }
@@ -63,13 +65,13 @@ void BulkChange::reject_ambiguous(const sql::JobView& view, std::span<const Id> 
 
 // Returns the sorted ids of the jobs that meet the filter, if indexes find them quickly. That spares
 // an action on a few jobs from reading a large table.
-std::optional<std::vector<Id>> BulkChange::find_by_index(
-    const sql::JobView& view, const JobFilter& filter) const {
+std::optional<std::vector<Id>> BulkChange::find_by_index(const sql::JobView& view) const {
     std::set<Id> ids;
     std::int64_t rows = 0;
-    for (const auto& scan : sql::choose_scans(view, filter.state, filter.queue)) {
+    for (const auto& scan : sql::choose_scans(view, filter_.state, filter_.queue)) {
         if (scan.index == nullptr) return std::nullopt;
-        ScanWalker walker(tables_, view, scan, sql::matches_filter(view, filter), filter.state, {});
+        ScanWalker walker(
+            tables_, view, scan, sql::matches_filter(view, filter_), filter_.state, {});
         while (!walker.finished()) {
             if (rows + walker.rows_read() > bulk_indexed_rows) return std::nullopt;
             for (auto& match : walker.next(bulk_rows_per_transaction)) {
@@ -79,6 +81,16 @@ std::optional<std::vector<Id>> BulkChange::find_by_index(
         rows += walker.rows_read();
     }
     return std::vector(ids.begin(), ids.end());
+}
+
+// Returns all `ids` if the filter has no fingerprint.
+std::vector<Id> BulkChange::in_error_group(
+    const sql::JobView& view, std::vector<Id> ids, db::Transaction* transaction) const {
+    if (!filter_.fingerprint) return ids;
+    const auto members =
+        ids_with_fingerprint(tables_, view, ids, *filter_.fingerprint, transaction);
+    std::erase_if(ids, [&](const Id& id) { return !members.contains(id); });
+    return ids;
 }
 
 // Reads the table in id order, so a job that is changed and matches again is not met twice.
@@ -96,14 +108,15 @@ void BulkChange::change_table(const sql::JobView& view) {
         for (const auto& value : page.values) {
             if (auto id = query::decode_id(find, value)) found.push_back(std::move(*id));
         }
+        more = !found.empty() && std::ssize(page.values) == inputs.limit;
+        if (more) last.id = found.back();
+        found = in_error_group(view, std::move(found));
         if (options_.dry_run) {
             changed_ += std::min(std::ssize(found), remaining());
             if (options_.progress) options_.progress(changed_);
         } else {
             change_listed(view, found);
         }
-        more = !found.empty() && std::ssize(page.values) == inputs.limit;
-        if (more) last.id = found.back();
         inputs.cursor = &last;
     }
 }
@@ -164,6 +177,8 @@ std::int64_t BulkChange::change_batch(
         }
         changed = 0;
         for (auto& [destination, group] : by_destination) {
+            // A job may have failed again, for another cause, before its row was locked.
+            group = in_error_group(view, std::move(group), &transaction);
             if (statements.changes_waiting_jobs)
                 group = guard.unclaimed(transaction, group, inputs_.now);
             if (group.empty()) continue;

@@ -15,19 +15,21 @@ class BulkChange {
 public:
     using Statements = std::function<sql::BulkStatements(const sql::JobView&)>;
 
-    // Moves every job to `inputs.destination` unless that is empty.
+    // Moves every job to `inputs.destination` unless that is empty. Every job that the statements
+    // match must meet `filter`, except for its fingerprint, which this class compares.
     BulkChange(
         const Source& source, const JobTables& tables, const BulkOptions& options,
-        Statements statements, query::Inputs inputs);
+        const JobFilter& filter, Statements statements, query::Inputs inputs);
 
     // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
-    // Every matching job must meet `filter`.
-    std::int64_t run(const std::vector<Id>& ids, const JobFilter& filter);
+    std::int64_t run(const std::vector<Id>& ids);
 
 private:
     void reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const;
-    [[nodiscard]] std::optional<std::vector<Id>> find_by_index(
-        const sql::JobView& view, const JobFilter& filter) const;
+    [[nodiscard]] std::optional<std::vector<Id>> find_by_index(const sql::JobView& view) const;
+    [[nodiscard]] std::vector<Id> in_error_group(
+        const sql::JobView& view, std::vector<Id> ids,
+        db::Transaction* transaction = nullptr) const;
     void change_table(const sql::JobView& view);
     void change_listed(const sql::JobView& view, std::span<const Id> ids);
     [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
@@ -43,6 +45,7 @@ private:
     const JobTables& tables_;
     db::Database& database_;
     const BulkOptions& options_;
+    const JobFilter& filter_;
     Statements statements_;
     query::Inputs inputs_;
     LiveState live_;

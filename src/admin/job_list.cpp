@@ -2,6 +2,7 @@
 // collects the keys of its jobs, and then reads the jobs by id.
 #include "admin/job_list.hpp"
 
+#include "admin/error_groups.hpp"
 #include "admin/scan_walker.hpp"
 #include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
@@ -187,6 +188,19 @@ private:
             "start again without it");
     }
 
+    void keep_error_group(const sql::JobView& view, auto& jobs, const auto& id_of) const {
+        if (!filter_.fingerprint) return;
+        std::vector<Id> ids;
+        for (const auto& job : jobs) {
+            if (auto id = id_of(job)) ids.push_back(std::move(*id));
+        }
+        const auto members = ids_with_fingerprint(tables_, view, ids, *filter_.fingerprint);
+        std::erase_if(jobs, [&](const auto& job) {
+            const auto id = id_of(job);
+            return !id || !members.contains(*id);
+        });
+    }
+
     // These advance `position` and return whether its step is finished.
     bool walk(PageCursor& position) {
         const ListStep& step = steps_[position.step];
@@ -196,6 +210,7 @@ private:
         while (!walker.finished() && wanted() > 0 && !exhausted()) {
             const auto before = walker.rows_read();
             auto matches = walker.next(wanted());
+            keep_error_group(*step.view, matches, [](const auto& match) { return match.id; });
             passed_rows_ += walker.rows_read() - before - std::ssize(matches);
             ++queries_;
             for (auto& [key, id, state] : matches) {
@@ -220,7 +235,8 @@ private:
             return PageCursor{
                 position.step, {std::visit([](const auto& key) { return Value(key); }, id)}};
         };
-        const auto jobs = read_job_infos(tables_, *step.view, some, 0);
+        auto jobs = read_job_infos(tables_, *step.view, some, 0);
+        keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
         for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});
         passed_rows_ += std::ssize(some.ids) - std::ssize(jobs);
         position = after(some.ids.back());
@@ -254,75 +270,6 @@ private:
     std::vector<Found> found_;
     std::int64_t passed_rows_ = 0; // read, but not a match
     int queries_ = 0;
-};
-
-class ErrorGrouping {
-public:
-    ErrorGrouping(const JobTables& tables, JobFilter filter)
-        : tables_(tables), filter_(std::move(filter)) {
-        for (const auto& view : tables.views()) {
-            for (const auto& scan : sql::choose_scans(view, JobState::dead, filter_.queue))
-                add_scan(view, scan);
-        }
-    }
-
-    std::vector<ErrorGroup> largest_first() && {
-        std::vector<ErrorGroup> groups;
-        for (auto& [error, group] : groups_) {
-            group.error = error;
-            if (!complete_) group.count.accuracy = Count::Accuracy::at_least;
-            std::ranges::sort(group.queues);
-            groups.push_back(std::move(group));
-        }
-        std::ranges::stable_sort(
-            groups, std::greater(), [](const ErrorGroup& group) { return group.count.value; });
-        return groups;
-    }
-
-private:
-    static constexpr std::size_t max_group_queues = 10;
-    static constexpr std::int64_t sampled_rows = 5'000; // of a scan that is too large to read
-
-    void add_scan(const sql::JobView& view, const sql::JobScan& scan) {
-        const auto coverage = cover_scan(tables_, view, scan);
-        if (coverage.only_queues) complete_ = false;
-        if (coverage.ranges.empty()) return;
-        const std::int64_t limit = scan.index == nullptr ? small_table_rows + 1
-                                   : coverage.small      ? small_scan_rows + 1
-                                                    : sampled_rows / std::ssize(coverage.ranges);
-        const auto condition = sql::conjunction({scan.member, sql::matches_filter(view, filter_)});
-        std::vector<sql::Statement> statements;
-        for (const auto& range : coverage.ranges) {
-            statements.push_back(sql::select_error_counts(
-                view.t, sql::from_key_range(view.t, scan, range), condition, limit));
-        }
-        for (const auto& result : tables_.read_all(statements)) {
-            std::int64_t rows = 0;
-            for (std::size_t i = 0; i < result.rows(); ++i) rows += add_row(result.row(i));
-            if (rows >= limit) complete_ = false;
-        }
-    }
-
-    // Returns the number of table rows that the result row stands for.
-    std::int64_t add_row(std::span<const Value> row) {
-        const auto count = as_integer(row[2]).value_or(0);
-        const auto error = as_text(row[1]);
-        if (!error) return count;
-        ErrorGroup& group = groups_[*error];
-        group.count.value += count;
-        const auto queue = as_text(row[0]).value_or("");
-        if (!queue.empty() && group.queues.size() < max_group_queues &&
-            std::ranges::count(group.queues, queue) == 0)
-            group.queues.push_back(queue);
-        if (const auto id = as_text(row[3]); id && !group.example)
-            group.example = canonical_id(tables_.target(), *id);
-        return count;
-    }
-
-    const JobTables& tables_;
-    const JobFilter filter_;
-    std::map<std::string, ErrorGroup> groups_;
-    bool complete_ = true;
 };
 
 } // namespace
@@ -371,12 +318,6 @@ JobPage list_jobs(const JobTables& tables, const JobQuery& query) {
     auto filter = tables.checked(query.filter);
     if (!filter) return {.now = tables.target().now};
     return PageReader(tables, query, std::move(*filter)).read();
-}
-
-std::vector<ErrorGroup> error_groups(
-    const JobTables& tables, const std::optional<std::string>& queue) {
-    const auto filter = tables.checked({.state = JobState::dead, .queue = queue});
-    return filter ? ErrorGrouping(tables, *filter).largest_first() : std::vector<ErrorGroup>();
 }
 
 } // namespace rowq::detail::admin

@@ -1,4 +1,4 @@
-// Finds, lists and groups jobs, with a bounded amount of work per call.
+// Finds and lists jobs, with a bounded amount of work per call.
 #pragma once
 
 #include "admin/job_tables.hpp"
@@ -18,10 +18,5 @@ namespace rowq::detail::admin {
 
 // Implements Admin::list().
 [[nodiscard]] JobPage list_jobs(const JobTables& tables, const JobQuery& query);
-
-// Groups dead jobs by their last error.
-// Implements Admin::dead_by_error().
-[[nodiscard]] std::vector<ErrorGroup> error_groups(
-    const JobTables& tables, const std::optional<std::string>& queue);
 
 } // namespace rowq::detail::admin

@@ -84,6 +84,10 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
     }
     if (filter.kind && !target_.table.has(Role::kind))
         throw invalid("the table has no kind column: name no kind");
+    if (filter.fingerprint &&
+        (filter.fingerprint->size() != 16 ||
+         filter.fingerprint->find_first_not_of("0123456789abcdef") != std::string::npos))
+        throw invalid("a fingerprint has 16 hexadecimal digits: copy it from an error group");
     if (filter.search == "") filter.search.reset();
     if (filter.ids.empty()) return filter;
     std::set<Id> ids;

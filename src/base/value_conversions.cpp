@@ -99,7 +99,7 @@ bool read_offset(Reader& reader, minutes& offset) {
     int hour = 0;
     int minute = 0;
     if (!reader.digits(2, hour)) return false;
-    if (reader.take(':') && !reader.digits(2, minute)) return false;
+    if ((reader.take(':') || !reader.done()) && !reader.digits(2, minute)) return false;
     if (hour > 23 || minute > 59) return false;
     offset = hours{hour} + minutes{minute};
     if (!east) offset = -offset;

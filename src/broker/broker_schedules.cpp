@@ -52,9 +52,15 @@ void BrokerSchedules::open(
         callbacks.description = [this, table, &subscriptions](const auto& one) -> const TableSpec& {
             return description(table, one, subscriptions);
         };
-        callbacks.enqueued = [table, &notifier](std::string_view queue) {
+        callbacks.enqueued = [table, &notifier,
+                              &options](std::string_view queue, std::size_t jobs) {
             wake_process(table, queue);
             notifier.schedule(table, queue);
+            options.observer->on(
+                {.kind = Event::Kind::pushed,
+                 .subscription = queue.empty() ? std::string_view(table) : queue,
+                 .table = table,
+                 .count = jobs});
         };
         callbacks.warn = [table, &options](std::string_view text) {
             options.observer->on(

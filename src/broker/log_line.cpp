@@ -19,10 +19,10 @@ namespace rowq {
 
 std::string_view to_string(Event::Kind kind) noexcept {
     static constexpr std::array names{
-        "opened",   "warning", "claimed",     "started",    "settled",   "renewed",
-        "lost",     "failed",  "undecodable", "error",      "idle",      "released",
-        "stopping", "stopped", "paused",      "resumed",    "cancelled", "timed_out",
-        "stuck",    "pruned",  "unique_push", "reconnected"};
+        "opened",   "warning", "claimed",     "started",     "settled",   "renewed",
+        "lost",     "failed",  "undecodable", "error",       "idle",      "released",
+        "stopping", "stopped", "paused",      "resumed",     "cancelled", "timed_out",
+        "stuck",    "pruned",  "unique_push", "reconnected", "pushed"};
     return names[static_cast<std::size_t>(kind)];
 }
 

@@ -197,12 +197,13 @@ TableAgent::TableAgent(
               return attempt("write a heartbeat", send) ? next_tick(300ms) : runtime::never;
           }),
       pruning_(runtime, [this](Time now) { return prune(now); }),
-      signing_off_(runtime, [this](Time) {
+      signing_off_(runtime, [this](Time now) {
           for (auto* service : {&completing_, &heartbeats_}) service->stop();
           attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
           attempt("write a heartbeat", [&](const auto& tables) {
               collect_counters();
               tables.sign_off(identity_.id, unreported_);
+              report_runs(tables, now);
           });
           for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
           signed_off_.set_value();
@@ -386,6 +387,17 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     last_status_ = std::move(status);
     // The margin keeps it from missing its tick.
     if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
+    if (is_due) report_runs(tables, now);
+}
+
+// Attempts are rare while the table is unavailable, because each puts an error in the server's log.
+void TableAgent::report_runs(const control::SharedState& tables, Time now) {
+    std::map<std::string, control::RunsByKind> by_queue;
+    for (auto* consumer : consumers_) {
+        for (const auto& [kind, runs] : consumer->reporter().take_runs())
+            by_queue[consumer->config().queue][kind] += runs;
+    }
+    if (now >= next_run_report_ && !tables.add_runs(by_queue)) next_run_report_ = now + 1min;
 }
 
 void TableAgent::collect_counters() {

@@ -125,6 +125,7 @@ private:
     void complete(const control::CancelRequest& request, const control::SharedState& tables);
     void send_heartbeat(const control::SharedState& tables, Time now);
     void collect_counters();
+    void report_runs(const control::SharedState& tables, Time now);
     [[nodiscard]] Time prune(Time now);
 
     // The next of the times that are `phase` after the start and whole intervals apart. Different
@@ -166,6 +167,7 @@ private:
     const WorkerInfo identity_;
     std::string last_status_; // of the last heartbeat, without its times
     control::CountersByQueue unreported_;
+    Time next_run_report_ = {};
     Time next_heartbeat_{};
 
     // For pruning_.

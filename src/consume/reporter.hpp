@@ -32,14 +32,17 @@ public:
 
     // Returns the events since the last call, for the per-minute counters in the control tables.
     [[nodiscard]] control::Counters take_counters() const;
+    [[nodiscard]] control::RunsByKind take_runs() const;
 
 private:
     void count(const Event& event) const;
+    [[nodiscard]] control::Runs& runs_of(std::string_view kind) const;
 
     Observer& observer_;
     const claim::Queue& queue_;
-    mutable std::mutex mutex_; // guards counters_
+    mutable std::mutex mutex_; // guards what follows
     mutable control::Counters counters_;
+    mutable control::RunsByKind runs_;
 };
 
 } // namespace rowq::detail::consume

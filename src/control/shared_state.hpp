@@ -64,6 +64,17 @@ struct Counters {
 };
 using CountersByQueue = std::map<std::string, Counters>;
 
+// The settled handler runs of one kind since the last report; see rowq::RunStats.
+struct Runs {
+    std::int64_t count = 0;
+    std::int64_t failed = 0;
+    std::int64_t total_us = 0;
+    std::int64_t max_us = 0;
+
+    Runs& operator+=(const Runs& other) noexcept;
+};
+using RunsByKind = std::map<std::string, Runs, std::less<>>;
+
 // Whether an error of SharedState means that the control tables are missing or not permitted.
 [[nodiscard]] bool is_unavailable(const Error& error) noexcept;
 
@@ -104,6 +115,10 @@ public:
     void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
     void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
     void prune() const; // deletes the rows of dead workers, and old counters and records
+    // rowq_run_stats is newer than the other tables, which must keep working without it. So this has
+    // a transaction of its own, and returns false if the table is missing or not permitted.
+    [[nodiscard]] bool add_runs(const std::map<std::string, RunsByKind>& by_queue) const;
+    [[nodiscard]] std::vector<RunStats> run_stats(Timestamp since);
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
     // The minutes from `since` on in which anything was counted.

@@ -189,7 +189,7 @@ Advanced run_if_due(
     if (due.skipped) state.last_skipped = due.skipped;
     if (!enqueue_runs(store, jobs, stored, state, progress, due.runs, now, false).committed)
         return {};
-    return {true, due.runs.empty() ? std::nullopt : std::optional(schedule.queue)};
+    return {true, schedule.queue, due.runs.size()};
 }
 
 } // namespace rowq::detail::cron

@@ -27,8 +27,9 @@ bool set_paused(ScheduleStore& store, const std::string& name, bool paused);
 std::optional<Id> run_now(ScheduleStore& store, const ScheduledJobs& jobs, const std::string& name);
 
 struct Advanced {
-    bool by_this_call = false;             // false: another process has done it or is doing it
-    std::optional<std::string> queue = {}; // that got a job
+    bool by_this_call = false; // false: another process has done it or is doing it
+    std::string queue = {};
+    std::size_t jobs = 0; // that were added to `queue`
 };
 // Enqueues the jobs for the runs that are due, and moves the schedule's next run past them.
 // Also moves that run back if the database's clock has gone back.

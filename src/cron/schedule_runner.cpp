@@ -166,7 +166,7 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     };
     const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);
     lock_timeouts_.erase(due.name);
-    if (advanced.queue) callbacks_.enqueued(*advanced.queue);
+    if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
     return true;
 } catch (const Error& error) {

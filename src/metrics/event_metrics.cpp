@@ -143,6 +143,8 @@ EventMetrics::~EventMetrics() = default;
 void EventMetrics::record(const Event& event) {
     if (event.kind == Event::Kind::unique_push)
         count_by_text(event, "");
+    else if (event.kind == Event::Kind::pushed)
+        count_pushed(event);
     else if (event.kind == Event::Kind::pruned)
         count_by_text(event, event.subscription);
     else if (!event.table.empty())
@@ -157,6 +159,15 @@ void EventMetrics::count_by_text(const Event& event, std::string_view queue) {
     const std::lock_guard lock(by_text_mutex_);
     by_text_[{event.kind, label_value(event.table), label_value(queue), std::string(event.text)}] +=
         static_cast<double>(event.count);
+}
+
+void EventMetrics::count_pushed(const Event& event) {
+    constexpr std::size_t max_labelled_queues = 100;
+    const auto queue = label_value(event.subscription);
+    const std::lock_guard lock(by_text_mutex_);
+    auto& queues = pushed_[label_value(event.table)];
+    const bool has_label = queues.size() < max_labelled_queues || queues.contains(queue);
+    queues[has_label ? queue : "(other)"] += static_cast<double>(event.count);
 }
 
 EventMetrics::Series& EventMetrics::series_of(
@@ -191,6 +202,12 @@ void EventMetrics::collect(Families& families) const {
     }
     families.counter(errors_metric, {}, broker_errors_.Value());
     const std::lock_guard by_text_lock(by_text_mutex_);
+    for (const auto& [table, queues] : pushed_) {
+        for (const auto& [queue, count] : queues)
+            families.counter(
+                {"rowq_jobs_pushed_total", "Jobs that this process added."},
+                {{"table", table}, {"queue", queue}}, count);
+    }
     for (const auto& [key, count] : by_text_) {
         const auto& [kind, table, queue, text] = key;
         if (kind == Event::Kind::pruned)

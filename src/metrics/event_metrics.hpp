@@ -36,6 +36,7 @@ private:
         std::string_view table, std::string_view subscription, std::string_view kind);
 
     void count_by_text(const Event& event, std::string_view queue);
+    void count_pushed(const Event& event);
 
     mutable std::shared_mutex mutex_;
     // By table, subscription and kind. The maps are guarded by mutex_, and nothing is ever removed.
@@ -45,6 +46,7 @@ private:
     mutable std::mutex by_text_mutex_;
     // By kind, table, queue and Event::text.
     std::map<std::tuple<Event::Kind, std::string, std::string, std::string>, double> by_text_;
+    ByName<ByName<double>> pushed_; // by table and queue; guarded by by_text_mutex_
 };
 
 } // namespace rowq::detail::metrics

@@ -176,7 +176,7 @@ public:
               *state.clock,
               encode,
               std::move(settings)} {
-        for (const auto& one : inserts_.settings) queues_.insert(one.queue);
+        for (const auto& one : inserts_.settings) ++queues_[one.queue];
     }
 
     [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
@@ -188,6 +188,7 @@ private:
     void transact(const db::Database::Work& work, db::RunOptions limits);
     [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
+    void report_pushed(const std::string& queue, std::size_t count) const;
 
     State& state_;
     const Destination& to_;
@@ -195,7 +196,7 @@ private:
     // HandlerTransaction is the only implementation of TxState.
     db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
     Inserts inserts_;
-    std::set<std::string> queues_;
+    std::map<std::string, std::size_t> queues_; // with the number of settings that name each
     std::shared_ptr<notify::Notifier>
         notifier_; // owns the statement of the session's notifications
     std::unique_ptr<db::UserSession> session_;
@@ -211,7 +212,7 @@ void PublisherCore::Push::open_session() {
     }
     if (session_) notifier_ = state_.notifier.lock();
     if (!notifier_) return;
-    for (const auto& queue : queues_) {
+    for (const auto& [queue, jobs] : queues_) {
         if (auto call = notifier_->transactional_call(state_.table.name(), queue))
             session_->notifications.push_back(std::move(*call));
     }
@@ -235,7 +236,7 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
 }
 
 void PublisherCore::Push::wake() const {
-    for (const auto& queue : queues_) {
+    for (const auto& [queue, jobs] : queues_) {
         if (handler_ != nullptr)
             handler_->after_commit(state_.wake_callback(queue));
         else if (!session_)
@@ -243,6 +244,21 @@ void PublisherCore::Push::wake() const {
         else if (!session_->in_transaction())
             wake_process(state_.table.name(), queue);
     }
+}
+
+void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t count) const {
+    auto report = [weak = state_.observer, table = state_.table.name(), queue, count] {
+        if (const auto observer = weak.lock())
+            observer->on(
+                {.kind = Event::Kind::pushed,
+                 .subscription = queue.empty() ? table : queue,
+                 .table = table,
+                 .count = count});
+    };
+    if (handler_ != nullptr)
+        handler_->after_commit(std::move(report));
+    else
+        report();
 }
 
 std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
@@ -282,6 +298,8 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
     open_session();
     transact(work, {.grows_pool = true});
     wake();
+    for (const auto& [queue, jobs] : queues_)
+        report_pushed(queue, queues_.size() == 1 ? count : jobs);
     return ids;
 } catch (const Error& error) {
     throw state_.as_failure(error);
@@ -320,6 +338,7 @@ std::vector<PushResult> PublisherCore::Push::unique(
     // A claim may have passed over an existing job while the push had locked it.
     if (counts.contains(PushOutcome::inserted) || options.on_conflict != OnConflict::keep) wake();
     for (const auto& [outcome, count] : counts) {
+        if (outcome != PushOutcome::duplicate) report_pushed(state_.queue, count);
         if (const auto observer = state_.observer.lock())
             observer->on(
                 {.kind = Event::Kind::unique_push,

@@ -267,8 +267,7 @@ std::shared_ptr<const Failure> failure_record(
     constexpr std::size_t max_name_bytes = 255;
     const auto [attempt, time, message, left_queue] = failed;
     const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
-        auto clean = printable(text.substr(0, max_bytes), limits.character_bytes);
-        return text.size() <= max_bytes ? clean : shortened(clean + "...", max_bytes - 3);
+        return printable(shortened_error(text, max_bytes), limits.character_bytes);
     };
     auto failure = std::make_shared<Failure>();
     failure->attempt = std::min(attempt, limits.attempt);

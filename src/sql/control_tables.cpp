@@ -82,6 +82,13 @@ std::vector<Migration> ControlSql::migrations() const {
     auto schedule = schedule_columns(*this);
     schedule.insert(schedule.begin(), table);
     add(schedules_table, {create(schedules_table, schedule)});
+    add(run_stats_table,
+        {create(
+            run_stats_table,
+            {table, "minute_ms bigint NOT NULL", queue,
+             "kind " + pick("text", "varchar(255)", "text") + " NOT NULL", "runs bigint NOT NULL",
+             "failed bigint NOT NULL", "total_run_us bigint NOT NULL", "max_run_us bigint NOT NULL",
+             "PRIMARY KEY (table_name, minute_ms, queue, kind)"})});
     return steps;
 }
 
@@ -218,7 +225,8 @@ std::string ControlSql::grant_reading() const {
 std::string ControlSql::grant_shared_state() const {
     std::vector<std::string> names;
     for (const auto table :
-         {pauses_table, requests_table, workers_table, counters_table, unique_keys_table})
+         {pauses_table, requests_table, workers_table, counters_table, unique_keys_table,
+          run_stats_table})
         names.push_back(qualified(table));
     return "GRANT SELECT, INSERT, UPDATE, DELETE on " + joined(names, ", ") + " to this user";
 }

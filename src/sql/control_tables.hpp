@@ -14,6 +14,7 @@ inline constexpr std::string_view pauses_table = "rowq_pauses";
 inline constexpr std::string_view requests_table = "rowq_requests";
 inline constexpr std::string_view workers_table = "rowq_workers";
 inline constexpr std::string_view counters_table = "rowq_counters";
+inline constexpr std::string_view run_stats_table = "rowq_run_stats";
 inline constexpr std::string_view limit_usage_table = "rowq_limit_usage";
 inline constexpr std::string_view limits_table = "rowq_limits";
 

@@ -17,6 +17,18 @@ std::string column_or_null(const TableSql& t, Role role) {
 
 Sql limit_of(std::int64_t rows) { return " LIMIT " + Sql::value(rows); }
 
+// The aliases keep ORDER BY from taking an expression for the column that it is made of.
+Sql select_failure_columns(const TableSql& t, const Sql& condition) {
+    const std::vector<Sql> columns{
+        t.id,
+        value_if(condition, last_error_of_job(t)) + " AS rowq_error",
+        t.has(Role::kind) ? "SUBSTR(" + kind_of_job(t) + ", 1, 255)" : "''",
+        queue_of_job(t) + " AS rowq_queue",
+        t.has(Role::errors) ? t.dialect.last_failure(t.column(Role::errors), "time") : "NULL",
+        column_or_null(t, Role::failed_at)};
+    return "SELECT " + separated(columns, ", ");
+}
+
 } // namespace
 
 Sql from_id_range(const TableSql& t, const Value& after, const Value& last) {
@@ -119,13 +131,17 @@ Statement select_job_counts(
         ") AS rowq_jobs GROUP BY rowq_queue, rowq_state" + kind);
 }
 
-Statement select_error_counts(
-    const TableSql& t, const Sql& rows, const Sql& condition, std::int64_t limit) {
+Statement select_failures(
+    const TableSql& t, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit) {
     return t.statement(
-        "SELECT rowq_queue, rowq_error, count(*), min(rowq_id) FROM (SELECT " + queue_of_job(t) +
-        " AS rowq_queue, " + value_if(condition, last_error_of_job(t)) + " AS rowq_error, " +
-        t.as_text(t.readable(t.table.column(Role::id))) + " AS rowq_id" + rows + limit_of(limit) +
-        ") AS rowq_jobs GROUP BY rowq_queue, rowq_error");
+        select_failure_columns(t, condition) + from_key_range(t, scan, range, true) +
+        limit_of(limit));
+}
+
+Statement select_failures(const TableSql& t, std::span<const Id> ids, const Sql& condition) {
+    return t.statement(
+        select_failure_columns(t, condition) + " FROM " + t.name + where({id_among(t, ids)}));
 }
 
 } // namespace rowq::detail::sql

@@ -40,9 +40,12 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_job_counts(
     const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit);
 
-// Groups the first `limit` rows. Selects queue, last error, count, and one id as text. The error of
-// rows that do not meet `condition` is NULL.
-[[nodiscard]] Statement select_error_counts(
-    const TableSql& t, const Sql& rows, const Sql& condition, std::int64_t limit);
+// These select id, last error, kind, queue, the time of the last entry in errors, and failed_at, of
+// the last `limit` rows of a range or by id. The error of rows that do not meet `condition` is NULL.
+[[nodiscard]] Statement select_failures(
+    const TableSql& t, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit);
+[[nodiscard]] Statement select_failures(
+    const TableSql& t, std::span<const Id> ids, const Sql& condition);
 
 } // namespace rowq::detail::sql

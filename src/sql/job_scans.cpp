@@ -252,11 +252,12 @@ Sql key_test(const std::string& column, const KeyRange& range) {
 }
 
 // PostgreSQL needs the columns that are NULL in the ORDER BY, whereas they would make MySQL sort.
-std::string key_range_order(const TableSql& t, const JobScan& scan, std::size_t fixed_columns) {
-    if (!t.dialect.index_features().ordered_after_null) return joined(scan.order, ", ");
+std::vector<std::string> key_range_order(
+    const TableSql& t, const JobScan& scan, std::size_t fixed_columns) {
+    if (!t.dialect.index_features().ordered_after_null) return scan.order;
     std::vector<std::string> names;
     for (std::size_t i = fixed_columns; i < scan.key.size(); ++i) names.push_back(scan.key[i].name);
-    return names.empty() ? t.id : joined(names, ", ");
+    return names.empty() ? std::vector{t.id} : names;
 }
 
 } // namespace
@@ -281,7 +282,7 @@ std::vector<JobScan> choose_scans(
     return scans;
 }
 
-Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range) {
+Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range, bool backwards) {
     std::vector<Sql> conditions{scan.condition, scan.condition_in_queue};
     const std::size_t fixed = range.prefix.size();
     for (std::size_t i = 0; i < fixed; ++i) {
@@ -296,8 +297,9 @@ Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range
     }
     if (fixed < scan.key.size()) conditions.push_back(key_test(scan.key[fixed].name, range));
     const std::size_t tested_null = range.test == KeyRange::Test::null ? 1 : 0;
+    const std::string direction = backwards ? " DESC" : "";
     return " FROM " + t.hinted(scan.index) + where(conditions) + " ORDER BY " +
-           key_range_order(t, scan, fixed + tested_null);
+           joined(key_range_order(t, scan, fixed + tested_null), direction + ", ") + direction;
 }
 
 Statement select_scan_queues(

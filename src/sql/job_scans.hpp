@@ -53,7 +53,8 @@ struct KeyRange {
 
 // " FROM .. WHERE .. ORDER BY ..". If the scan has a `condition_in_queue`, the range must name its
 // queues.
-[[nodiscard]] Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range);
+[[nodiscard]] Sql from_key_range(
+    const TableSql& t, const JobScan& scan, const KeyRange& range, bool backwards = false);
 
 // Selects up to `limit` queues of a scan in order, with one index lookup each. Omits NULL. Starts
 // after the queue `after` unless that is NULL. Selects only the first on a table with buckets.

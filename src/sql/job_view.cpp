@@ -192,6 +192,9 @@ Sql matches_filter(const JobView& view, const JobFilter& filter) {
     if (!filter.ids.empty()) conditions.push_back(id_among(t, filter.ids));
     if (filter.queue) conditions.push_back(queue_of_job(t) + " = " + Sql::value(*filter.queue));
     if (filter.state) conditions.push_back(has_job_state(view, *filter.state));
+    if (filter.fingerprint && !filter.state)
+        conditions.push_back(either_of(
+            has_job_state(view, JobState::dead), has_job_state(view, JobState::retrying)));
     if (filter.kind)
         conditions.push_back(
             t.dialect.exact_text(kind_of_job(t)) + " = " +
@@ -215,10 +218,13 @@ Sql id_among(const TableSql& t, std::span<const Id> ids) {
     return t.id + " IN (" + before + list + after + ")";
 }
 
-Sql last_error_of_job(const TableSql& t) { return error_prefix(t, whole_last_error(t)); }
+Sql last_error_of_job(const TableSql& t) {
+    return t.dialect.exact_text("SUBSTR(" + whole_last_error(t) + ", 1, 16000)");
+}
 
 Sql has_last_error(const TableSql& t, std::string_view error) {
-    return last_error_of_job(t) + " = " + error_prefix(t, Sql::value(std::string(error)));
+    return error_prefix(t, whole_last_error(t)) + " = " +
+           error_prefix(t, Sql::value(std::string(error)));
 }
 
 Sql payload_as_string(const TableSql& t) {

@@ -55,13 +55,15 @@ struct JobView {
 [[nodiscard]] Sql is_dead_letter_row(const JobView& view);
 
 // The condition that a job meets the filter and the table's `where`. Empty if all jobs do.
+// The caller must still compare the fingerprint; see admin::ids_with_fingerprint().
 [[nodiscard]] Sql matches_filter(const JobView& view, const JobFilter& filter);
 
 // The condition that a job has one of these ids, which must be in the form of canonical_id().
 [[nodiscard]] Sql id_among(const TableSql& t, std::span<const Id> ids);
 
-// An expression for the first 2,000 characters of a job's last error, or '' if it has none.
+// An expression for the first 16,000 characters of a job's last error, or '' if it has none.
 [[nodiscard]] Sql last_error_of_job(const TableSql& t);
+// Compares the first 2,000 characters.
 [[nodiscard]] Sql has_last_error(const TableSql& t, std::string_view error);
 
 // An expression for the payload that SUBSTR() accepts. The table must have a payload column.

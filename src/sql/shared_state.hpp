@@ -48,6 +48,10 @@ struct SharedStateSql {
     db::Query select_queue_counters;
     db::Query select_table_counters; // (start time) -> the same, over all queues
     db::Query prune_counters;
+
+    db::Query add_runs;    // (queue, kind, runs, failed, total and maximum time in microseconds)
+    db::Query select_runs; // (start time) -> the same
+    db::Query prune_runs;
 };
 
 } // namespace rowq::detail::sql

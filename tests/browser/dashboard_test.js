@@ -67,8 +67,8 @@ const scenarios = {
         await check('jobs', markup);
         await openJob('4');
         await check('job', markup);
-        await openSection('Dead jobs');
-        await check('dead', markup);
+        await openSection('Errors');
+        await check('errors', markup);
         await page.getByRole('button', { name: /^Delete the jobs .*<img/ }).click();
         await check('dialog', 'Delete 1 job?');
         await page.keyboard.press('Escape');
@@ -89,7 +89,7 @@ const scenarios = {
     },
 
     async 'an operator finds a dead job, reads its error and redrives it'() {
-        await openSection('Dead jobs');
+        await openSection('Errors');
         await link('exit status 1: mailbox full').click();
         await see('3 jobs on this page');
         await link('2').click();
@@ -100,7 +100,7 @@ const scenarios = {
         await page.locator('h1 .badge', { hasText: 'due' }).waitFor();
         assert.deepEqual(jobs('--state', 'due', '--queue', 'mail').map(({ id }) => id), [2]);
 
-        await openSection('Dead jobs');
+        await openSection('Errors');
         await page.getByRole('button', { name: /^Redrive the jobs .*mailbox full/ }).click();
         await button('Redrive 2 jobs').click();
         await see('Redrove 2 jobs');
@@ -174,6 +174,68 @@ const scenarios = {
         await page.locator('h1 .badge', { hasText: 'cancelled' }).waitFor();
     },
 
+    async 'failures are grouped by cause, and counted by queue and kind'() {
+        const push = (kind, names) => rowq(['push', '--queue', 'shop', '--kind', kind, '--lines'],
+            names.map((name) => `{"email":"${name}@example.org","plan":"pro"}\n`).join(''));
+        push('invoice', ['ada', 'bob', 'cy', 'dee', 'eve']);
+        push('export', ['ok', 'fay']);
+        writeFile('job.cjs', `const { email } = JSON.parse(require('fs').readFileSync(0));
+            if (!email.startsWith('ok')) throw new RangeError('no mailbox for ' + email);`);
+        rowq(['work', '--queue', 'shop', '--drain', '--max-attempts', '1', '--exec', 'node job.cjs']);
+        run('sqlite3', ['-cmd', '.timeout 60000', 'rowq.db', `UPDATE rowq_jobs SET failed_at = NULL,
+            attempt = 2, retry_after = '2100-01-01 00:00:00.000000' WHERE payload LIKE '%eve@%'`]);
+        await page.goto(`${home}?queue=shop`);
+        const runs = page.getByRole('table', { name: 'Runs' });
+        await runs.getByRole('row', { name: /export 2 1 50% [\d.]+ m?s/ }).waitFor();
+        await audit(page, 'runs');
+        await link('85.7%').click();
+        const group = page.getByRole('row', { name: /^RangeError: no mailbox .* invoice .* 4 1 / });
+        await group.waitFor();
+        assert.equal(await page.locator('tbody tr').count(), 2);
+        await audit(page, 'error-groups');
+        await group.getByRole('button', { name: /^Retry/ }).click();
+        await button('Retry 1 job').click();
+        await see('Retried 1 job');
+        await page.getByRole('row', { name: /invoice .* 4 0 / }).getByRole('link').first().click();
+        await see('4 jobs on this page');
+    },
+
+    async 'a selection survives live updates, and actions change only the selected jobs'() {
+        const dead = () => jobs('--state', 'dead', '--kind', 'invoice').map(({ id }) => id);
+        const ids = dead();
+        await page.getByLabel(`Select job ${ids[0]}`).check();
+        await page.keyboard.type('jxjx');
+        await button('Redrive 3 selected…').waitFor();
+        rowq(['delete', String(ids[2])]);
+        await see('3 jobs on this page');
+        await audit(page, 'selection');
+        await button('Redrive 2 selected…').click();
+        await button('Redrive 2 jobs').click();
+        await see('1 job on this page');
+        assert.deepEqual(dead(), [ids[3]]);
+        await page.getByLabel('Select all on this page').check();
+        await button('Delete 1 selected…').click();
+        await button('Delete 1 job').click();
+        await heading('No job matches');
+        assert.equal(jobs('--queue', 'shop').length, 4);
+    },
+
+    async 'redacted values appear on no page'() {
+        await page.goto(`${await startDashboard(['--redact', 'email'])}errors?queue=shop`);
+        const check = async (name, text) => {
+            await see(text);
+            assert.doesNotMatch(await page.content(), /example\.org/);
+            await audit(page, name);
+        };
+        await link('RangeError: [redacted]').click();
+        await check('redacted-jobs', '{"email":"[redacted]","plan":"pro"}');
+        assert.equal(await page.getByRole('searchbox').count(), 0);
+        await page.locator('a.id').click();
+        await check('redacted-job', 'Error history');
+        await openSection('Doctor');
+        await check('redacted-doctor', 'redacts payload fields');
+    },
+
     async 'an outage is shown and ends by itself, on a read-only table without control tables'() {
         const sql = (statement) => run('sqlite3', ['plain.db', statement]);
         sql('CREATE TABLE rowq_jobs (id INTEGER PRIMARY KEY, queue TEXT, priority INTEGER, ' +
@@ -205,8 +267,8 @@ const scenarios = {
         await button('Pause all queues').click();
         await button('Pause').click();
         await see('The whole table is paused');
-        await openSection('Dead jobs');
-        await heading('This table has no dead state');
+        await openSection('Errors');
+        await see('This table has no dead state');
         await openSection('Jobs');
         await link(id).click();
         await button('Delete').click();

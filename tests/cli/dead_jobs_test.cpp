@@ -31,6 +31,24 @@ protected:
 };
 ROWQ_CASES(DeadJobs, cases_of(ClaimStrategy::lease));
 
+TEST_P(DeadJobs, are_grouped_by_a_cause_that_is_deep_in_long_output) {
+    folder.write("job.sh", R"(exec >&2; seq 2000; echo "java.io.IOException: no /srv/$ROWQ_ID.pdf"
+        seq -f '    at A.b(A.java:%g)' 500; exit 1)");
+    output("seq 3 | rowq push --lines --kind a; rowq push x");
+    output(work("--drain --max-attempts 1 --exec 'sh job.sh' 2>log"));
+    for (const std::string command : {"rowq errors", "rowq ls"})
+        EXPECT_NE(
+            output(command).find("  java.io.IOException: no /srv/4.pdf\n"), std::string::npos);
+    EXPECT_NE(output("rowq stats").find("(no kind)"), std::string::npos);
+    const auto group = object("rowq errors --kind a");
+    EXPECT_EQ(group.at("dead"), 3);
+    const auto filter = " --fingerprint " + group.value("fingerprint", "");
+    EXPECT_EQ(output("rowq redrive --limit 1" + filter), "1 moved\n");
+    EXPECT_EQ(output("rowq delete" + filter), "2 deleted\n");
+    EXPECT_EQ(listed("rowq ls"), "1:due:1 4:dead:1 ");
+    EXPECT_EQ(run("rowq delete --fingerprint 12").status, 2);
+}
+
 TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
     output("rowq push --queue mail x");
     const auto ended = run(work(
@@ -129,7 +147,7 @@ TEST_P(RecordedStderr, is_the_tail_and_does_not_wait_for_background_processes) {
     const auto worker = start("exec " + work("--max-attempts 1 --exec 'sh job.sh' 2>log"));
     ASSERT_TRUE(eventually([&] { return listed("rowq ls") == "1:dead:1 "; }));
     const auto message = object("rowq show 1").value("last_error", "");
-    EXPECT_TRUE(message.starts_with("exit status 3: ...?") && message.ends_with("?end")) << message;
+    EXPECT_TRUE(message.starts_with("exit status 3: ?") && message.ends_with("?end")) << message;
     folder.write("go", "");
     EXPECT_TRUE(eventually_logs("late"));
     EXPECT_EQ(lines("log").at(0).size(), 10'000'003U);

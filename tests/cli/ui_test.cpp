@@ -119,7 +119,11 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(get("/job?id=1").at("errors").at(0).at("message"), "exit status 1: full");
     EXPECT_EQ(get("/job?id=a%2F..", 404).at("code"), "not_found");
     EXPECT_FALSE(get("/job/explanation?id=4").at("reasons").empty());
-    EXPECT_EQ(get("/errors").at("groups").at(0).at("count"), 3);
+    EXPECT_EQ(get("/errors").at("groups").at(0).at("dead"), 3);
+    const auto runs = get("/run-stats").at("run_stats").at(0);
+    EXPECT_EQ(runs.at("runs"), 3);
+    EXPECT_EQ(runs.at("failed"), 3);
+    EXPECT_GT(runs.at("mean_run_seconds"), 0);
 
     EXPECT_EQ(post("/pause", R"({"queue": "a/b &"})").at("changed"), true);
     EXPECT_EQ(post("/resume", "{}").at("changed"), true);
@@ -154,6 +158,72 @@ TEST_P(Ui, every_operation_works_as_documented) {
     const auto ended = ui->wait();
     EXPECT_EQ(ended.status, 0);
     EXPECT_NE(ended.err.find(R"(deleteJob {"id":"6"}: {"result":"deleted"})"), std::string::npos);
+}
+
+TEST_P(Ui, workers_do_without_the_table_of_run_times_until_a_migration) {
+    session().run("DROP TABLE rowq_run_stats");
+    const auto run_one = "rowq push --kind k x && " + work("--drain --exec true");
+    EXPECT_EQ(run(run_one).err.find("warning"), std::string::npos);
+    EXPECT_EQ(session().number("SELECT sum(succeeded) FROM rowq_counters"), 1);
+    serve();
+    EXPECT_EQ(get("/run-stats", 409).at("code"), "schema");
+    shell("rowq migrate && " + run_one + " && " + run_one);
+    const auto runs = get("/run-stats").at("run_stats").at(0);
+    EXPECT_EQ(
+        Json::array({runs.at("kind"), runs.at("runs"), runs.at("failed")}).dump(), R"(["k",2,0])");
+}
+
+TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
+    const std::vector<std::string> payloads{
+        R"({"plan":"pro","user":[{"API-Key":{"a":"hunter2"}}],"copy":"is hunter2"})",
+        R"({"api_key":"hunter2","pad":")" + std::string(300, '.') + "\"}",
+        R"({"api_key":"hunter2","pad":")" + std::string(70'000, '.') + "\"}",
+        R"({"\u0061pi_key":"hunter2","by":{"hunter2":1}})",
+        R"({"body":"{\"\\u0061pi_key\":\"hunter2\"}"})",
+        R"({"url":"/a?apiKey=hunter2"})",
+        R"({"a":[{"name":"api_key","value":"hunter2"}]})",
+        R"(["hunter2"])",
+        R"({"a":"hunter2")",
+        "hunter2",
+        R"({"a":)" + std::string(20'000, '[') + "\"hunter2\"" + std::string(20'000, ']') + "}"};
+    std::string text;
+    for (const auto& payload : payloads) text += payload + "\n";
+    folder.write("payloads", text);
+    shell("rowq push --lines --header a=hunter2 <payloads");
+    shell(work("--drain --max-attempts 1 --exec 'echo KeyError: hunter2 >&2; exit 1'"));
+    shell("rowq schedule add s --cron @yearly --header a=hunter2 hunter2");
+    const auto leaking_routes = [&] {
+        get("/info");
+        std::set<std::string> leaks;
+        for (const auto& route : document.at("paths").items()) {
+            if (!route.value().contains("get")) continue;
+            const bool by_id = route.key() == "/job" || route.key().starts_with("/job/");
+            for (std::size_t id = 1; id <= (by_id ? payloads.size() : 1); ++id) {
+                const auto body = get(route.key() + (by_id ? "?id=" + std::to_string(id) : ""));
+                if (body.dump().find("hunter") != std::string::npos) leaks.insert(route.key());
+            }
+        }
+        return leaks;
+    };
+    serve();
+    EXPECT_GE(leaking_routes().size(), 5U);
+    serve("--redact ssn,api_key");
+    EXPECT_EQ(leaking_routes(), std::set<std::string>());
+    const auto page = get("/jobs?limit=2");
+    EXPECT_EQ(
+        page.at("jobs").at(0).at("payload"),
+        R"({"copy":"[redacted]","plan":"pro","user":[{"API-Key":"[redacted]"}]})");
+    EXPECT_EQ(page.at("jobs").at(1).value("payload", "").size(), 256U);
+    EXPECT_EQ(page.at("jobs").at(0).at("error_summary"), "KeyError: [redacted]");
+    EXPECT_EQ(get("/jobs?cursor=" + page.value("next_cursor", "")).at("jobs").at(0).at("id"), "3");
+    for (const std::string filter : {"search", "error"}) {
+        get("/jobs?" + filter + "=h", 400);
+        post("/jobs/delete", R"({"dry_run":true,"filter":{")" + filter + R"(":"h"}})", 400);
+    }
+    serve("--redact '*' --show-errors");
+    EXPECT_EQ(get("/job?id=1").at("payload"), "[redacted]");
+    EXPECT_EQ(get("/job?id=1").at("error_summary"), "KeyError: hunter2");
+    EXPECT_EQ(run("rowq ui --redact user.email").status, 2);
 }
 
 TEST_P(Ui, starts_during_an_outage_and_recovers) {

@@ -3,6 +3,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -98,9 +99,10 @@ protected:
     }
     static std::string grouped(const Admin& admin, const std::optional<std::string>& queue = {}) {
         std::vector<std::string> groups;
-        for (const auto& group : admin.dead_by_error(queue))
+        for (const auto& group : admin.error_groups({JobState::dead, queue}))
             groups.push_back(fmt::format(
-                "{}={} in {}", group.error, to_string(group.count), fmt::join(group.queues, "+")));
+                "{}={} in {}", group.summary, to_string(group.dead), fmt::join(group.queues, "+")));
+        std::ranges::sort(groups);
         return fmt::format("{}", fmt::join(groups, ", "));
     }
     static bool is_rejected(const std::function<void()>& call) {
@@ -236,9 +238,9 @@ TEST_P(AdminJobs, are_found_by_error_and_text) {
     fail("id = 4", "zeitüberschreitung");
     session().run(R"(UPDATE work SET payload = 'éé 100%', errors = '{"a":1}' WHERE id = 5)");
     const Admin jobs = admin(work());
-    EXPECT_EQ(grouped(jobs), "Zeitüberschreitung=3 in a+b, =1 in b, zeitüberschreitung=1 in b");
+    EXPECT_EQ(grouped(jobs), "=1 in b, Zeitüberschreitung=3 in a+b, zeitüberschreitung=1 in b");
     EXPECT_EQ(grouped(jobs, "a"), "Zeitüberschreitung=2 in a");
-    EXPECT_EQ(jobs.dead_by_error().at(2).example, Id(4));
+    EXPECT_EQ(jobs.error_groups({.search = "zeitü"}).at(0).example, Id(4));
     EXPECT_EQ(listed(jobs, {.error = "Zeitüberschreitung"}), "1 2 3 6");
     EXPECT_EQ(listed(jobs, {.error = ""}), "5");
     EXPECT_EQ(listed(jobs, {.search = "zeitü"}), "4");
@@ -295,7 +297,9 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     fail("id = 1", "boom", R"(,"queue":"a")");
     fail("id IN (2, 4)", "boom", R"(,"queue":"b")");
     const Admin jobs = admin(work(), "failed");
-    EXPECT_EQ(grouped(jobs), "boom=3 in failed, =1 in failed");
+    EXPECT_EQ(grouped(jobs), "=1 in failed, boom=3 in failed");
+    EXPECT_EQ(
+        jobs.delete_all({.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}), 3);
     EXPECT_EQ(jobs.show(1).value().job.attempt, 3);
     EXPECT_EQ(jobs.cancel_all({}, {.dry_run = true}), 1);
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {3, 4}}), 1);
@@ -315,7 +319,9 @@ TEST_P(AdminJobs, a_dead_letter_table_counts_as_part_of_the_table) {
     session().run("DELETE FROM work WHERE id > 1");
     const Admin jobs = admin(flat_work(), "dead_letters");
     EXPECT_EQ(counted(jobs), " 1/0/0/0/4");
-    EXPECT_EQ(grouped(jobs), "boom=3 in , =1 in ");
+    EXPECT_EQ(grouped(jobs), "=1 in , boom=3 in ");
+    EXPECT_EQ(
+        jobs.delete_all({.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}), 3);
     EXPECT_EQ(listed(jobs, {}, 2), "1 2 3 4 5");
     EXPECT_EQ(jobs.show(2).value().job.state, JobState::dead);
     EXPECT_EQ(jobs.redrive({.ids = {1, 3}}), 1);
@@ -340,13 +346,54 @@ TEST_P(AdminJobs, text_ids_and_a_last_error_column_work) {
                                  .last_error("error")
                                  .payload("payload"));
     EXPECT_EQ(all_pages(jobs, {.search = "bc"}, 1).size(), 2U);
-    const auto group = jobs.dead_by_error().at(0);
-    EXPECT_EQ(group.example, Id(id + "b"));
+    const auto group = jobs.error_groups().at(0);
+    EXPECT_EQ(group.example, Id(id + "c"));
     EXPECT_EQ(jobs.show(id + "c").value().job.last_error.value_or("").size(), 3'001U);
     EXPECT_EQ(jobs.cancel_all({.ids = {id + "a", "nonsense"}}), 1);
-    EXPECT_EQ(jobs.redrive({.error = group.error}), 2);
+    EXPECT_EQ(jobs.redrive({.fingerprint = group.fingerprint}), 2);
     EXPECT_EQ(counted(jobs), " 2/0/-/0/0");
     EXPECT_EQ(jobs.stats().queues.at(0).cancelled.value, 1);
+}
+
+TEST_P(AdminJobs, ten_thousand_dead_jobs_with_five_causes_form_five_error_groups) {
+    create_work();
+    session().run("ALTER TABLE work ADD COLUMN error text");
+    // Behind the dead jobs are 50 retrying ones, and a backlog of due ones with the same errors.
+    generate(
+        22'000, "attempt, failed, due, error",
+        fmt::format(
+            "2, {}, COALESCE({}, {}), REPLACE(CASE i % 5"
+            " WHEN 0 THEN 'Traceback (most recent call last):\n  File \"a.py\", line ~\nValueError: bad u~@example.org'"
+            " WHEN 1 THEN 'java.io.IOException: /srv/~.pdf\n\tat A.b(A.java:~)'"
+            " WHEN 2 THEN 'panic: order ~ is gone\n\ngoroutine ~ [running]:'"
+            " WHEN 3 THEN 'HTTP status 404: request ~' ELSE 'HTTP status 503: request ~' END, '~', CAST(i AS {}))",
+            time_if("i <= 10000", long_ago), time_if("i BETWEEN 10001 AND 10050", far_ahead),
+            time_if("true", long_ago), of("text", "text", "char")));
+    session().run("UPDATE work SET failed = '2021-01-01 00:00:00.000000' WHERE id = 15");
+    session().run("CREATE INDEX work_claim ON work (done, failed, queue, priority, due, id)");
+    const Admin jobs = admin(work().last_error("error"));
+    const auto groups = jobs.error_groups();
+    ASSERT_EQ(groups.size(), 5U);
+    for (const auto& group : groups) {
+        EXPECT_EQ(to_string(group.dead) + " " + to_string(group.retrying), "2000 10");
+        EXPECT_EQ(group.first_seen, parse_timestamp("2020-01-01 01:00:00+0100"));
+    }
+    EXPECT_EQ(groups[0].summary, "ValueError: bad u15@example.org");
+    EXPECT_EQ(groups[0].last_seen, parse_timestamp("2021-01-01 00:00:00"));
+
+    const JobFilter newest{.fingerprint = groups[0].fingerprint};
+    EXPECT_EQ(all_pages(jobs, newest, 1'500).size(), 2'010U);
+    EXPECT_EQ(listed(jobs, {.ids = {4, 5, 20'000}, .fingerprint = newest.fingerprint}), "5");
+    EXPECT_EQ(jobs.retry_now(newest, {.limit = 4}), 4);
+    EXPECT_EQ(jobs.redrive(newest, {.limit = 3}), 3);
+    // A job that gets another cause during an action is spared.
+    const auto fail_again = [&](std::int64_t) {
+        session().run("UPDATE work SET error = 'other' WHERE id = 10000");
+    };
+    EXPECT_EQ(jobs.delete_all(newest, {.progress = fail_again}), 2'002);
+    EXPECT_EQ(session().number("SELECT count(*) FROM work WHERE id % 5 <> 0"), 17'600);
+    EXPECT_TRUE(is_rejected([&] { jobs.delete_all({.fingerprint = ""}); }));
+    EXPECT_TRUE(is_rejected([&] { static_cast<void>(jobs.error_groups({JobState::due})); }));
 }
 
 TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {

@@ -112,12 +112,15 @@ TEST(KindLabels, are_bounded) {
     EXPECT_EQ(started("(other)"), 20);
 }
 
-TEST_P(Scrapes, count_unique_pushes_and_pruned_jobs) {
+TEST_P(Scrapes, count_pushes_and_pruned_jobs) {
     migrate(*observed);
     add_unique_keys(database());
     const auto kept = jobs({.processed_at = true}).unique_key("unique_key");
     Publisher<std::string>(*observed, kept, "q").push_many_unique({{"k", "a"}, {"k", "b"}});
     EXPECT_EQ(value(R"(rowq_unique_pushes_total{table="jobs",outcome="duplicate"})"), 1);
+    Publisher<std::string>(*observed, kept, "other").push_many({"a", "b", "c"});
+    EXPECT_EQ(value(R"(rowq_jobs_pushed_total{table="jobs",queue="q"})"), 1);
+    EXPECT_EQ(value(R"(rowq_jobs_pushed_total{table="jobs",queue="other"})"), 3);
     observed->subscribe(kept, "q", [](const std::string&) {}).keep_done(0s);
     observed->start();
     EXPECT_TRUE(becomes(queue_series("rowq_jobs_pruned_total", "q", R"(state="done")"), 1));

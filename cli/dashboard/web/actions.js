@@ -90,15 +90,19 @@ const operations = {
 
 const nothingChanged = 'No job was changed. Jobs that are running or locked are skipped.';
 
-/** Counts the matching jobs with a dry run, asks, and then changes at most that many. */
-export function bulkButton(info, operation, filter, label, name) {
+/**
+ * Counts the matching jobs with a dry run, asks, and then changes at most that many. The question
+ * shows the fields of `details` and `filter`.
+ */
+export function bulkButton(info, operation, filter, label, name, details = {}) {
     const { verb, past, effect, kind, path = operation } = operations[operation];
     const action = async () => {
         const { count: limit } = await post(`jobs/${path}`, { filter, dry_run: true });
         if (limit === 0) return toast(nothingChanged, 'warning');
-        const conditions = Object.entries(filter)
+        const conditions = Object.entries({ ...details, ...filter })
             .filter(([, value]) => value !== null)
-            .map(([field, value]) => [field, h('span.mono.clamp', value || '(none)')]);
+            .map(([field, value]) =>
+                [field, h('span.mono.clamp', [value].flat().join(', ') || '(none)')]);
         const question = `${verb} ${plural(limit, 'job')}`;
         const content = [facts(conditions), h('p', effect)];
         if (!(await confirm(`${question}?`, content, question, kind))) return;

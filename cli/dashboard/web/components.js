@@ -35,6 +35,11 @@ export const inexactNote = (objects) =>
     h('p.note', 'Large counts are inexact: + means at least, and ~ marks an estimate. ',
         h('code', 'rowq stats --exact'), ' counts every row.');
 
+export const redactionNote = (info) =>
+    info?.redacts && h('p.note', 'This dashboard redacts payload fields',
+        info.hides_errors && ', and the messages that could quote them', '. The ',
+        h('code', 'rowq'), ' command shows everything.');
+
 export const pageHeader = (title, ...actions) =>
     h('div.page-header', { 'data-key': 'header' }, h('h1', title), h('div.actions', actions));
 

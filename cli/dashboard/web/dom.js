@@ -3,7 +3,7 @@
 const isPresent = (value) => value !== null && value !== undefined && value !== false;
 
 // These are assigned as properties instead of attributes.
-const properties = ['onclick', 'onchange', 'onsubmit', 'chartData'];
+const properties = ['onclick', 'onchange', 'onsubmit', 'chartData', 'checked', 'indeterminate'];
 
 /**
  * Creates an element: h('a.muted', {href}, 'text'). The attributes are optional. Children may be

@@ -11,6 +11,7 @@ function showHelp() {
         ...pageLinks().map((link) => [keys('g', link.dataset.shortcut), link.textContent]),
         [keys('j'), 'Next row'],
         [keys('k'), 'Previous row'],
+        [keys('x'), 'Select the row'],
         [keys('/'), 'Search, or open a job by id'],
         [keys('?'), 'This list'],
     ];
@@ -31,6 +32,7 @@ export function listenForShortcuts() {
     const commands = {
         j: () => focusRow(1),
         k: () => focusRow(-1),
+        x: () => document.activeElement.closest('tr')?.querySelector('[type=checkbox]')?.click(),
         '/': focusSearch,
         '?': showHelp,
     };
@@ -38,7 +40,7 @@ export function listenForShortcuts() {
     document.getElementById('show-shortcuts').addEventListener('click', showHelp);
     addEventListener('keydown', (event) => {
         if (event.ctrlKey || event.metaKey || event.altKey) return;
-        if (event.target.closest?.('input, select, dialog')) return;
+        if (event.target.closest?.('input:not([type=checkbox]), select, dialog')) return;
         const link = previous === 'g' && pageLinks().find((a) => a.dataset.shortcut === event.key);
         const command = link ? () => link.click() : commands[event.key];
         previous = event.key;

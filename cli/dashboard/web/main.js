@@ -10,15 +10,15 @@ import { h, patchChildren } from './dom.js';
 import { setDatabaseTime } from './format.js';
 import { listenForShortcuts } from './keyboard.js';
 import { currentPage, interceptLinks, navigate } from './navigation.js';
-import * as dead from './pages/dead.js';
 import * as doctor from './pages/doctor.js';
+import * as errors from './pages/errors.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
 import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
 
-const pages = { '': queues, jobs, job, dead, schedules, workers, doctor };
+const pages = { '': queues, jobs, job, errors, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 
@@ -28,6 +28,7 @@ const [main, content, outage, liveButton] = ['page', 'content', 'outage', 'live'
 let info;
 let infoExpires = 0;
 let shownUrl = null; // the URL to which `content` belongs
+let renderShown; // returns that content again
 let latestUpdate = 0;
 let pollTimer;
 let isLive = true;
@@ -100,7 +101,10 @@ async function update({ isPoll = false } = {}) {
         };
         const data = await page.load(context);
         if (thisUpdate !== latestUpdate) return;
-        if (!isPoll || !hasSelection()) show(page.render(data, context));
+        if (!isPoll || !hasSelection()) {
+            renderShown = () => page.render(data, context);
+            show(renderShown());
+        }
         outage.replaceChildren();
     } catch (error) {
         if (thisUpdate !== latestUpdate) return;
@@ -147,6 +151,7 @@ document.getElementById('open-job').addEventListener('submit', (event) => {
 });
 addEventListener('pagechange', openPage);
 addEventListener('datachange', () => update());
+addEventListener('viewchange', () => shownUrl.href === location.href && show(renderShown()));
 interceptLinks();
 listenForShortcuts();
 openPage();

@@ -1,6 +1,6 @@
 // Keeps the whole state of a page in its URL, so that every view can be linked to.
 
-const pageNames = ['', 'jobs', 'job', 'dead', 'schedules', 'workers', 'doctor'];
+const pageNames = ['', 'jobs', 'job', 'errors', 'schedules', 'workers', 'doctor'];
 const folderOf = (path) => path.slice(0, path.lastIndexOf('/') + 1);
 const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
 
@@ -14,6 +14,9 @@ export function navigate(href) {
 
 /** Asks for the current page's data again. */
 export const reload = () => dispatchEvent(new Event('datachange'));
+
+/** Renders the current page again from the data that it has. */
+export const redraw = () => dispatchEvent(new Event('viewchange'));
 
 /** Makes links to other pages, and the back button, work without loading a document. */
 export function interceptLinks() {

@@ -1,5 +1,7 @@
 // The findings of rowq doctor.
-import { badge, button, card, evidence, notice, pageHeader, textBlock } from '../components.js';
+import {
+    badge, button, card, evidence, notice, pageHeader, redactionNote, textBlock,
+} from '../components.js';
 import { h } from '../dom.js';
 import { plural } from '../format.js';
 import { reload } from '../navigation.js';
@@ -33,12 +35,13 @@ function verdict({ healthy, findings, checks, skipped }) {
         skipped.length > 0 ? `, and ${skipped.length} could not run completely.` : '.'));
 }
 
-export function render(report) {
+export function render(report, { info }) {
     const skippedItem = ({ check, reason, fix }) =>
         h('li', h('p', h('b.mono', check), ': ', reason), fixBlock(fix));
     return [
         pageHeader('Doctor', button('Check again', reload)),
         verdict(report),
+        redactionNote(info),
         report.findings.map(findingCard),
         report.skipped.length > 0 &&
             card('Skipped checks', h('ul.entries', report.skipped.map(skippedItem))),

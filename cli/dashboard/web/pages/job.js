@@ -1,8 +1,8 @@
 // One job: why it is not running, its payload, its failures and its row.
 import { jobButtons } from '../actions.js';
 import {
-    card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, stateBadge,
-    textBlock, time,
+    card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, redactionNote,
+    stateBadge, textBlock, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { prettyJson } from '../json_text.js';
@@ -27,17 +27,17 @@ export async function load({ get, query }) {
 // Fixes and notes put commands in backticks. Stored text in them never has a backtick.
 const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code', part) : part));
 
-function explanationCard(job, { reasons, notes }) {
+function explanationCard(job, { reasons, notes }, info) {
     const reasonItem = (reason) =>
         h('li', { 'data-key': reason.code },
-            h('p.message', reason.message),
+            h('p.message', info.hides_errors ? h('code', reason.code) : reason.message),
             reason.fix && h('p.fix', withCode(reason.fix)),
             reason.blocking_job && h('p', 'It waits for job ', jobLink(reason.blocking_job), '.'),
             evidence(reason.evidence));
     const isWaiting = !['running', 'done'].includes(job.state);
     return card(isWaiting ? 'Why is this job not running?' : 'Status',
         h('ul.entries', reasons.map(reasonItem)),
-        notes.map((note) => h('p.note', withCode(note))));
+        !info.hides_errors && notes.map((note) => h('p.note', withCode(note))));
 }
 
 const payloadCard = (job) =>
@@ -99,7 +99,9 @@ export function render({ job, explanation }, { query, info }) {
     return [
         pageHeader([title, stateBadge(job.state)], jobButtons(info, job)),
         h('div.columns', { 'data-key': `job ${job.id}` },
-            h('div', explanationCard(job, explanation), payloadCard(job), errorCard(job, info)),
-            h('div', detailsCard(job, info), rowCard(job))),
+            h('div', explanationCard(job, explanation, info), payloadCard(job),
+                errorCard(job, info)),
+            h('div', detailsCard(job, info), !info.redacts && rowCard(job))),
+        redactionNote(info),
     ];
 }

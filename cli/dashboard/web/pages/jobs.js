@@ -3,22 +3,23 @@ import { bulkButton, waitingStates } from '../actions.js';
 import { url } from '../api.js';
 import {
     count, emptyState, inexactNote, jobLink, kindLink, nameSelect, none, notice, pageHeader,
-    queueLink, queueSelect, stateBadge, table, tabs, time,
+    queueLink, queueSelect, redactionNote, stateBadge, table, tabs, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { plural, total } from '../format.js';
 import { navigate } from '../navigation.js';
+import { jobCheckBox, selectionBar } from '../selection.js';
 import { kindsOf, statesOf } from './queues.js';
 
 const pageSize = 25;
 
-// An empty queue name or error is a condition too.
+// An empty queue name is a condition too.
 const filterOf = (query) => ({
     state: query.get('state') || null,
     queue: query.get('queue'),
     kind: query.get('kind') || null,
     search: query.get('search') || null,
-    error: query.get('error'),
+    fingerprint: query.get('fingerprint') || null,
 });
 
 export async function load({ get, query }) {
@@ -33,7 +34,7 @@ function filterBar(filter, stats, queues, info) {
     const withFilter = (change) => url('jobs', { ...filter, ...change });
     const kinds = kindsOf(queues);
     const counted = filter.kind ? kinds.filter(({ kind }) => kind === filter.kind) : queues;
-    const hasCounts = filter.search === null && filter.error === null && counted.length > 0;
+    const hasCounts = filter.search === null && filter.fingerprint === null && counted.length > 0;
     const onsubmit = (event) => {
         event.preventDefault();
         navigate(withFilter({ search: new FormData(event.target).get('search') || null }));
@@ -56,7 +57,7 @@ function filterBar(filter, stats, queues, info) {
         (kinds.length > 0 || filter.kind) &&
             nameSelect('Kind', kinds.map(({ kind }) => kind).sort(), filter.kind,
                 (kind) => navigate(withFilter({ kind })), String),
-        h('form', { role: 'search', 'aria-label': 'Jobs', onsubmit },
+        !info.redacts && h('form', { role: 'search', 'aria-label': 'Jobs', onsubmit },
             search, h('button', 'Search')));
 }
 
@@ -75,12 +76,16 @@ const summary = (job) => [
     job.payload === undefined
         ? none()
         : h('div.mono.one-line', job.payload, job.payload_truncated && '…'),
-    job.last_error && h('div.error-text.one-line', job.last_error),
+    job.error_summary && h('div.error-text.one-line', job.error_summary),
 ];
 
 const jobTable = (jobs, info) =>
     table('Jobs', jobs, (job) => job.id, [
-        { title: 'Id', kind: 'lead', cell: (job) => jobLink(job.id) },
+        {
+            title: 'Id',
+            kind: 'lead',
+            cell: (job) => h('div.selectable', jobCheckBox(job, info), jobLink(job.id)),
+        },
         { title: 'State', cell: (job) => stateBadge(job.state) },
         info.has_queues && { title: 'Queue', cell: (job) => queueLink(job.queue, info) },
         jobs.some((job) => job.kind) && {
@@ -121,11 +126,13 @@ export function render({ page, stats }, { query, info }) {
     return [
         pageHeader('Jobs', page.jobs.length > 0 && bulkButtons(filter, info)),
         filterBar(filter, stats, queues, info),
-        filter.error !== null && notice('neutral',
-            h('span.clamp', 'Last error: ', h('span.mono', filter.error || '(none recorded)')),
-            h('a.nowrap', { href: url('jobs', { ...filter, error: null }) }, 'Remove filter')),
+        filter.fingerprint !== null && notice('neutral',
+            h('span.clamp', 'Error group ', h('span.mono', filter.fingerprint)),
+            h('a.nowrap', { href: url('jobs', { ...filter, fingerprint: null }) }, 'Remove filter')),
+        selectionBar(page.jobs, info),
         page.jobs.length > 0 ? jobTable(page.jobs, info) : noJobs(filter, page, query),
         pager(filter, page, query),
         inexactNote(queues),
+        redactionNote(info),
     ];
 }

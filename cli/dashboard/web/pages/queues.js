@@ -16,14 +16,16 @@ const defaultMinutes = 60;
 const minutesOf = (query) => Number(query.get('minutes') ?? defaultMinutes);
 
 export async function load({ get, query, info }) {
-    const [stats, activity, limits] = await Promise.all([
+    const [stats, activity, limits, runs] = await Promise.all([
         get('queues'),
         info.has_control_tables &&
             get('activity', { queue: query.get('queue'), minutes: minutesOf(query) }),
         // The user may lack privileges on the limits, which must not hide the queues.
         info.has_control_tables && get('limits').catch(() => null),
+        info.has_control_tables &&
+            get('run-stats', { minutes: minutesOf(query) }).catch((error) => ({ error })),
     ]);
-    return { stats, activity, limits: limits?.limits ?? [] };
+    return { stats, activity, runs, limits: limits?.limits ?? [] };
 }
 
 /** The states in which this table can have jobs, as [state, title]. */
@@ -46,7 +48,8 @@ function tiles(queues, queue, info) {
         h('a.card.tile', { href, 'data-tone': tone }, h('span.dot', title), h('strong', value));
     return h('div.tiles', { 'data-key': 'tiles' },
         statesOf(info).map(([state, title]) =>
-            tile(title, state, state === 'dead' ? url('dead', { queue }) : jobsUrl(state, queue),
+            tile(title, state,
+                state === 'dead' ? url('errors', { state, queue }) : jobsUrl(state, queue),
                 count(total(queues, state)))),
         info.has_due_times && tile('Oldest due', 'neutral', jobsUrl('due', queue),
             ages.length > 0 ? duration(Math.max(...ages)) : none()));
@@ -91,6 +94,53 @@ const kindTable = (kinds, info) =>
         ...countColumns(info),
     ]);
 
+// A queue with several kinds gets a row for their sum, whose kind is null.
+function withQueueTotals(rows) {
+    return [...new Set(rows.map(({ queue }) => queue))].flatMap((queue) => {
+        const kinds = rows.filter((row) => row.queue === queue);
+        if (kinds.length === 1) return kinds;
+        const sum = (valueOf) => kinds.reduce((value, row) => value + valueOf(row), 0);
+        const runs = sum((row) => row.runs);
+        return [{
+            queue,
+            kind: null,
+            runs,
+            failed: sum((row) => row.failed),
+            mean_run_seconds: sum((row) => row.mean_run_seconds * row.runs) / runs,
+            max_run_seconds: Math.max(...kinds.map((row) => row.max_run_seconds)),
+        }, ...kinds];
+    });
+}
+
+function runTable({ run_stats: all, error }, only, info) {
+    if (error) return h('p.note', `Run times are unavailable: ${error.message}`);
+    const rows = withQueueTotals(all.filter(({ queue }) => (only ?? queue) === queue));
+    const kindName = (row) => {
+        if (row.kind === null) return h('b', 'all kinds');
+        return row.kind ? h('a.name', { href: rowUrl(null, row, info) }, row.kind) : none();
+    };
+    const failureRate = ({ queue, runs, failed }) => {
+        if (failed === 0) return h('span.muted', '0%');
+        const percent = (100 * failed) / runs;
+        return h('a.error-text', { href: url('errors', { queue: queue || null }) },
+            percent < 0.1 ? '< 0.1%' : `${number(percent)}%`);
+    };
+    const runTime = (seconds) => (seconds < 0.001 ? '< 1 ms' : duration(seconds));
+    const numbers = (title, cell) => ({ title, kind: 'number', cell });
+    return rows.length > 0 && [
+        h('h2', 'Runs in this period'),
+        table('Runs', rows, ({ queue, kind }) => JSON.stringify([queue, kind]), [
+            { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
+            rows.some(({ kind }) => kind) && { title: 'Kind', cell: kindName },
+            numbers('Runs', (row) => number(row.runs)),
+            numbers('Failed', (row) => number(row.failed)),
+            numbers('Failure rate', failureRate),
+            numbers('Mean run time', (row) => runTime(row.mean_run_seconds)),
+            numbers('Longest run', (row) => runTime(row.max_run_seconds)),
+        ]),
+    ];
+}
+
 function queueTable(stats, queues, info) {
     return table('Queues', queues, ({ queue }) => queue, [
         { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
@@ -109,7 +159,7 @@ function queueTable(stats, queues, info) {
     ]);
 }
 
-export function render({ stats, activity, limits }, { query, info }) {
+export function render({ stats, activity, limits, runs }, { query, info }) {
     const queue = query.get('queue');
     const queues = stats.queues.filter((one) => queue === null || one.queue === queue);
     const periodTabs = tabs('Period', periods.map(([label, minutes]) => ({
@@ -137,6 +187,7 @@ export function render({ stats, activity, limits }, { query, info }) {
         stats.more_queues && h('p.note', 'The table has more queues than are listed and counted.'),
         kindTable(kindsOf(queues), info),
         inexactNote(queues),
+        runs && runTable(runs, queue, info),
         limitTable(limits.filter((limit) => queue === null || limit.queue === queue), info),
     ];
 }

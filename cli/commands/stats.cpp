@@ -98,7 +98,7 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
             return rest(state).value_or(Count()).value > 0;
         };
         if (!queue.kinds.empty() && std::ranges::any_of(states, has_rest))
-            add_row(queue.kinds.size() == max_listed_kinds ? "  (other)" : "  (no kind)", rest, {});
+            add_row(queue.kinds.size() == max_listed_kinds ? "  (other)" : "  (none)", rest, {});
     }
     std::vector<std::string> head{cells.size() > stats.queues.size() ? "QUEUE/KIND" : "QUEUE"};
     for (const JobState state : states) {

@@ -92,7 +92,8 @@ void truncate_payload(JobInfo& job, std::size_t bytes) {
 struct ListStep {
     const sql::JobView* view = nullptr;
     std::optional<sql::JobScan> scan = {};
-    std::vector<Id> ids = {}; // sorted; those to list or, with a scan, to leave out
+    std::vector<Id> ids = {};           // sorted; those to list or, with a scan, to leave out
+    std::optional<JobState> state = {}; // of the jobs that the scan lists
 };
 
 std::vector<ListStep> list_steps(const JobTables& tables, const JobFilter& filter) {
@@ -109,8 +110,13 @@ std::vector<ListStep> list_steps(const JobTables& tables, const JobFilter& filte
             steps.push_back({&view, {}, reported});
             if (!view.t.has(Role::locked_until) && !view.t.table.has(Status::running)) continue;
         }
-        for (auto& scan : sql::choose_scans(view, filter.state, filter.queue))
-            steps.push_back({&view, std::move(scan), reported});
+        // Taking an error group's states one by one avoids reading the backlog.
+        std::vector states{filter.state};
+        if (filter.fingerprint && !filter.state) states = {JobState::dead, JobState::retrying};
+        for (const auto state : states) {
+            for (auto& scan : sql::choose_scans(view, state, filter.queue))
+                steps.push_back({&view, std::move(scan), reported, state});
+        }
     }
     return steps;
 }
@@ -204,9 +210,11 @@ private:
     // These advance `position` and return whether its step is finished.
     bool walk(PageCursor& position) {
         const ListStep& step = steps_[position.step];
+        JobFilter filter = filter_;
+        filter.state = step.state;
         ScanWalker walker(
-            tables_, *step.view, step.scan.value(), sql::matches_filter(*step.view, filter_),
-            filter_.state, position);
+            tables_, *step.view, step.scan.value(), sql::matches_filter(*step.view, filter),
+            step.state, position);
         while (!walker.finished() && wanted() > 0 && !exhausted()) {
             const auto before = walker.rows_read();
             auto matches = walker.next(wanted());

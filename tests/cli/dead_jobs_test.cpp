@@ -39,7 +39,7 @@ TEST_P(DeadJobs, are_grouped_by_a_cause_that_is_deep_in_long_output) {
     for (const std::string command : {"rowq errors", "rowq ls"})
         EXPECT_NE(
             output(command).find("  java.io.IOException: no /srv/4.pdf\n"), std::string::npos);
-    EXPECT_NE(output("rowq stats").find("(no kind)"), std::string::npos);
+    EXPECT_NE(output("rowq stats").find("(none)"), std::string::npos);
     const auto group = object("rowq errors --kind a");
     EXPECT_EQ(group.at("dead"), 3);
     const auto filter = " --fingerprint " + group.value("fingerprint", "");

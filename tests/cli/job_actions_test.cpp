@@ -99,7 +99,7 @@ TEST_P(JobActions, kinds_are_shown_and_select_jobs) {
     expect("rowq cancel --kind Mail", 0, "1 cancelled\n");
     expect(
         "rowq stats | awk '{print $1, $2, $8}'", 0,
-        "QUEUE/KIND DUE CANCELLED\ndefault 3 1\nMail 0 1\nmail 2 0\n");
+        "QUEUE/KIND DUE CANCELLED\ndefault 3 1\nMail 0 1\nmail 2 0\n(none) 1 0\n");
 }
 
 TEST_P(JobActions, push_takes_a_time_with_an_offset) {

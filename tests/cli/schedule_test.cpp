@@ -62,9 +62,11 @@ TEST_P(ScheduleCommands, in_the_configuration_file_run_with_their_variables) {
     const auto address = lines("log").at(0);
     const auto port = static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
     EXPECT_TRUE(eventually([&] {
-        return http_round_trip(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
-                   .body.find(R"(rowq_schedules{table="rowq_jobs",state="active"} 1)") !=
-               std::string::npos;
+        const auto body =
+            http_round_trip(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").body;
+        return body.find(R"(rowq_schedules{table="rowq_jobs",state="active"} 1)") !=
+                   std::string::npos &&
+               body.find("rowq_jobs_pushed_total{") != std::string::npos;
     }));
     worker->signal(SIGTERM);
     EXPECT_EQ(worker->wait().status, 0);

@@ -130,6 +130,7 @@ private:
     void send_heartbeat(const control::SharedState& tables, Time now);
     void collect_counters();
     void read_row_security();
+    void report_runs(const control::SharedState& tables, Time now);
     [[nodiscard]] Time prune(Time now);
 
     // The next of the times that are `phase` after the start and whole intervals apart. Different
@@ -171,6 +172,7 @@ private:
     const WorkerInfo identity_;
     std::string last_status_; // of the last heartbeat, without its times
     control::CountersByQueue unreported_;
+    Time next_run_report_ = {};
     Time next_heartbeat_{};
     std::string row_security_; // the policies that restrict this process, if any
 

@@ -70,7 +70,8 @@ public:
     // These tests leave old jobs without workers; the drill covers stalled queues.
     [[nodiscard]] std::string own_problems() const {
         const std::set<std::string> unrelated{
-            "unsafe_durability", "old_transaction", "purge_lag", "connection_headroom", "queue_stalled"};
+            "unsafe_durability", "old_transaction", "purge_lag", "connection_headroom",
+            "queue_stalled"};
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];

@@ -375,11 +375,11 @@ private:
         auto evidence = about_queue(
             queue, {{"failures in a row", std::to_string(outcomes.failures)},
                     {"latest job", rowq::to_string(*outcomes.failed_job)}});
-        if (job->last_error) evidence.emplace_back("error", *job->last_error);
+        if (job->last_error) evidence.emplace_back("error", error_summary(*job->last_error));
         add(
             {"jobs_failing", Severity::warning, "every recent attempt in a queue has failed",
              evidence,
-             "fix the handler or what it depends on; see \"rowq show\" and the workers' logs"});
+             "fix the handler or what it depends on; see \"rowq errors\" and the workers' logs"});
     }
 
     // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.

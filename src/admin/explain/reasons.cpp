@@ -288,12 +288,12 @@ void ReasonList::add_dead(bool moved) {
         attempt = std::to_string(*last->attempt);
     else if (sql::base_state(job().state) == JobState::dead && job().attempt)
         attempt = std::to_string(*job().attempt);
-    constexpr std::size_t max_error_bytes = 200;
+    constexpr std::size_t max_error_bytes = 400;
     reasons_.push_back(
         {"dead",
          fmt::format(
              "The job is dead{}{}", moved ? ", in the dead letter " + dead_letter : "",
-             job().last_error ? ": " + on_one_line(shortened(*job().last_error, max_error_bytes))
+             job().last_error ? ": " + shortened(error_summary(*job().last_error), max_error_bytes)
                               : "; no error was recorded."),
          "Fix the cause, then run " + redrive + ".",
          known_facts(

@@ -1,5 +1,6 @@
 // rowq adopt: proposes a description for an existing table.
 #include "commands/commands.hpp"
+#include "preview_json.hpp"
 
 #include <rowq/adopt.hpp>
 #include <rowq/broker.hpp>
@@ -21,17 +22,30 @@ void run(const GlobalOptions& globals, const AdoptCommand& command) {
     Broker broker(without_file_creation(globals.db), broker_options(globals));
     const auto proposal = propose_table(broker, command.table);
     if (globals.json) {
+        auto questions = nlohmann::json::array();
+        for (const auto& open : proposal.questions)
+            questions.push_back(
+                {{"subject", open.subject},
+                 {"text", open.text},
+                 {"evidence", open.evidence},
+                 {"answers", open.answers},
+                 {"first_is_likely", open.first_is_likely}});
         print_json(
             {{"table", command.table},
              {"toml", proposal.toml},
              {"cpp", proposal.cpp},
-             {"guesses", proposal.guesses},
+             {"questions", questions},
+             {"preview", proposal.preview ? preview_json(*proposal.preview) : nlohmann::json()},
              {"notes", proposal.notes},
              {"indexes", proposal.indexes}});
     } else {
         print_line(command.cpp ? proposal.cpp : proposal.toml);
     }
     flush_output();
+    if (!proposal.questions.empty() && !globals.json && !globals.quiet)
+        print_error(
+            "rowq: answer the open questions in the description before you use it: " +
+            std::to_string(proposal.questions.size()) + "\n");
 }
 
 } // namespace
@@ -40,9 +54,9 @@ void add_adopt(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<AdoptCommand>();
     auto* adopt = app.add_subcommand(
         "adopt",
-        "Print a description of an existing table and the index it needs; changes nothing");
+        "Print a description of an existing table, with its open questions; changes nothing");
     adopt->footer("Example:\n  rowq adopt task_queue > rowq.toml\n"
-                  "  rowq --config rowq.toml --table task_queue stats");
+                  "  rowq --config rowq.toml --table task_queue work --dry-run");
     adopt->add_option("TABLE", command->table, "The table, or schema.table")->required();
     adopt->add_flag("--cpp", command->cpp, "Print the description in C++ instead of TOML");
     adopt->callback([&globals, command] { run(globals, *command); });

@@ -32,8 +32,9 @@ constexpr const char* work_footer =
     "  rowq work --config rowq.toml --id 17";
 
 // The options that also apply to a configuration file. All others describe --exec or --post.
-constexpr std::array process_options{"--queue",  "--kind",  "--drain",  "--check",     "--id",
-                                     "--nowait", "--grace", "--listen", "--log-format"};
+constexpr std::array process_options{"--queue",      "--kind",   "--drain", "--check",
+                                     "--id",         "--nowait", "--grace", "--listen",
+                                     "--log-format", "--dry-run"};
 
 int parse_max_attempts(const std::string& text) {
     if (text == "unlimited") return unlimited_attempts;
@@ -95,6 +96,9 @@ void add_common_work_options(CLI::App& work, WorkCommand& command) {
         "--drain", command.drain, "Exit when no job is due, running, scheduled or retrying");
     work.add_flag(
         "--check", command.check, "Validate the configuration and exit, without running jobs");
+    work.add_flag(
+        "--dry-run", command.dry_run,
+        "Like --check, and show which rows would run and what is written");
 }
 
 void add_failure_options(CLI::App& work, Config::Subscription& options) {
@@ -118,7 +122,7 @@ void add_failure_options(CLI::App& work, Config::Subscription& options) {
 void add_one_job_options(CLI::App& work, WorkCommand& command) {
     work.option_defaults()->group("One job");
     add_work_option(work, "--id", command.id, "Run this job once, even if it is not due, and exit")
-        ->excludes("--drain", "--check");
+        ->excludes("--drain", "--check", "--dry-run");
     work.add_flag(
             "--nowait", command.nowait, "Fail instead of waiting if the job cannot be claimed")
         ->needs("--id");
@@ -231,6 +235,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     add_service_options(*work, *command);
     work->callback([&globals, command, work] {
         check_work_options(*work, *command);
+        command->check |= command->dry_run;
         if (const int status = run_work(globals, *command)) throw CLI::RuntimeError(status);
     });
 }

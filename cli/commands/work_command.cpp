@@ -6,6 +6,8 @@
 #include "commands/work_subscriptions.hpp"
 #include "connection_options.hpp"
 #include "listen_option.hpp"
+#include "output.hpp"
+#include "preview_json.hpp"
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
@@ -134,6 +136,30 @@ int run_broker(
     return status;
 }
 
+void print_preview(Broker& broker, const WorkSubscription& work, bool as_json) {
+    const auto& given = work.options;
+    PreviewOptions options{
+        .dead_letter = given.dead_letter,
+        .lease = given.lease,
+        .sql = given.sql.value_or(CustomSql())};
+    if (!given.all_queues) options.queue = given.queue;
+    for (const auto& kind : given.kinds) {
+        if (given.handler.exec || given.handler.post) break; // it takes all other kinds
+        options.kinds.push_back(kind.name);
+        options.kinds.insert(options.kinds.end(), kind.aliases.begin(), kind.aliases.end());
+    }
+    const auto preview = preview_table(broker, work.table, options);
+    const std::string queue = options.queue.value_or("");
+    if (as_json)
+        print_json(
+            {{"table", work.table.name()}, {"queue", queue}, {"preview", preview_json(preview)}});
+    else
+        print_line(fmt::format(
+            "Table {}{}{}\n{}", work.table.name(), queue.empty() ? "" : ", queue ", queue,
+            rowq::to_string(preview)));
+    flush_output();
+}
+
 int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     using Verbosity = WorkObserver::Verbosity;
     const auto verbosity = globals.quiet     ? Verbosity::errors_only
@@ -174,6 +200,9 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     if (!command.check) return run_broker(broker, command, watchdog, *observer);
     std::ranges::for_each(subscriptions, check_programs);
     broker.check();
+    for (const auto& work : subscriptions) {
+        if (command.dry_run) print_preview(broker, work, globals.json);
+    }
     observer->log({.message = "the configuration is valid"});
     return 0;
 }

@@ -21,6 +21,7 @@ struct WorkCommand {
     bool nowait = false;
     bool drain = false;
     bool check = false;
+    bool dry_run = false; // implies `check`
     // These override the configuration file.
     std::optional<std::chrono::milliseconds> grace;
     std::optional<LogFormat> log_format;

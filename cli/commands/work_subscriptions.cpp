@@ -243,6 +243,13 @@ AnyTable configured_table(GlobalOptions globals, const std::string& name) {
 
 std::vector<WorkSubscription> work_subscriptions(
     Broker& broker, const GlobalOptions& globals, const WorkCommand& command) {
+    // A description can be tried before there is a handler for its jobs.
+    if (command.dry_run && !command.has_handler() &&
+        (globals.config.empty() || load_config(globals).subscriptions.empty())) {
+        WorkCommand trial = command;
+        trial.options.handler.exec = "false";
+        return work_subscriptions(broker, globals, trial);
+    }
     auto all = command.has_handler() ? from_command_line(broker, globals, command)
                                      : from_file(globals, command);
     if (!command.kinds.empty()) select_kinds(all, command.kinds);

@@ -1,6 +1,7 @@
 // Serves a table with a status column that was not designed for rowq.
 #include "support/example_db.hpp"
 
+#include <rowq/adopt.hpp>
 #include <rowq/rowq.hpp>
 
 constexpr auto tasks =
@@ -25,6 +26,7 @@ int main() {
     };
     broker.subscribe(tasks, handler).max_attempts(2).drain();
     rowq::Publisher<std::string>{broker, tasks}.push_many({"good", "bad"});
+    support::expect(rowq::preview_table(broker, tasks).now.count == 2, "both jobs would run");
     broker.run();
 
     support::expect(

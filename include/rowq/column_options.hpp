@@ -47,6 +47,20 @@ struct FromZero {
 /// Pass it to Table::attempt(): `.attempt("attempts", rowq::from_zero)`.
 inline constexpr FromZero from_zero{};
 
+/// Marks a priority column whose larger values are more urgent.
+struct LargestFirst {
+    explicit LargestFirst() = default;
+};
+/// Pass it to Table::priority(): `.priority("priority", rowq::largest_first)`.
+inline constexpr LargestFirst largest_first{};
+
+/// Marks a locked_at column that keeps its value in a done job.
+struct KeepAfterAck {
+    explicit KeepAfterAck() = default;
+};
+/// Pass it to Table::locked_at(): `.locked_at("reserved_at", 5min, rowq::keep_after_ack)`.
+inline constexpr KeepAfterAck keep_after_ack{};
+
 /// One value of a status column: text (also for enums), an integer or a boolean.
 class StatusValue {
 public:
@@ -71,10 +85,23 @@ private:
     detail::StatusCode description_;
 };
 
+/// The status of a waiting job: one value, or up to six, such as `{"available", "retryable"}`.
+struct PendingValues {
+    /// Copies the values.
+    template <std::convertible_to<StatusValue> First, std::convertible_to<StatusValue>... Others>
+    requires(sizeof...(Others) < detail::max_pending_values) constexpr PendingValues(
+        const First& value, const Others&... more)
+        : first(value), others{std::optional<StatusValue>(StatusValue(more))...} {}
+
+    StatusValue first; ///< the value that rowq writes
+    /// Further values of rows that run when they are due.
+    std::array<std::optional<StatusValue>, detail::max_pending_values - 1> others;
+};
+
 /// What a status column contains in each state of a job. rowq ignores rows with any other value.
 struct StatusValues {
     /// The job is waiting, whether it is new or will be retried.
-    StatusValue pending;
+    PendingValues pending;
     /// A worker has claimed the job. rowq writes this value only if the table also has a lease
     /// column (Table::locked_at() or Table::locked_until()), which shows when the worker has died.
     /// With other strategies, the job stays `pending` until it is settled.

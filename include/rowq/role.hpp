@@ -16,7 +16,7 @@ enum class Role : std::uint8_t {
     due_at,        ///< see Table::due_at()
     attempt,       ///< see Table::attempt()
     locked_until,  ///< the lease column, even if it is declared with Table::locked_at()
-    processed_at,  ///< see Table::processed_at()
+    processed_at,  ///< see Table::processed_at() and Table::finished_at()
     partition_key, ///< see Table::partition_key()
     headers,       ///< see Table::headers()
     payload,       ///< see Table::payload()
@@ -30,6 +30,7 @@ enum class Role : std::uint8_t {
     unique_key,    ///< see Table::unique_key()
     unique_slot,   ///< the second column of Table::unique_key()
     kind,          ///< see Table::kind()
+    started_at,    ///< see Table::started_at()
     order_by,      ///< see Table::order_by(); the column may have another role too
     header_column, ///< see Table::header_column(); any number of columns may have this role
     data,          ///< a row-mode column without a behaviour; see Table::column()

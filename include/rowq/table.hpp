@@ -172,21 +172,30 @@ constexpr void set_locked_at(
     d.lease = lease;
 }
 
+constexpr void check_distinct(
+    const Description& d, std::string_view column, const StatusCode& code,
+    const std::optional<StatusCode>& other) {
+    if (other && other->number == code.number && other->text.view() == code.text.view())
+        reject_column(d.table.view(), column, "two statuses have the same value");
+}
+
 constexpr void set_status(Description& d, std::string_view column, const StatusValues& values) {
     add_column(d, Role::status, column, false);
-    const std::array<std::optional<StatusValue>, 4> given{
-        values.pending, values.running, values.done, values.dead};
-    for (std::size_t i = 0; i < given.size(); ++i) {
-        if (!given[i]) continue;
-        const StatusCode code = Access::description(*given[i]);
+    const auto set = [&](std::optional<StatusCode>& target,
+                         const std::optional<StatusValue>& given) {
+        if (!given) return;
+        const StatusCode code = Access::description(*given);
         if (code.kind == StatusCode::too_long)
             reject_column(d.table.view(), column, "a status value holds at most 64 bytes");
-        for (const auto& other : d.statuses) {
-            if (other && other->number == code.number && other->text.view() == code.text.view())
-                reject_column(d.table.view(), column, "two statuses have the same value");
-        }
-        d.statuses[i] = std::optional(code);
-    }
+        for (const auto& other : d.statuses) check_distinct(d, column, code, other);
+        for (const auto& other : d.other_pending) check_distinct(d, column, code, other);
+        target = std::optional(code);
+    };
+    const std::array<std::optional<StatusValue>, 4> all{
+        values.pending.first, values.running, values.done, values.dead};
+    for (std::size_t i = 0; i < all.size(); ++i) set(d.statuses[i], all[i]);
+    for (std::size_t i = 0; i < d.other_pending.size(); ++i)
+        set(d.other_pending[i], values.pending.others[i]);
 }
 
 // Sets an option that takes text. `rule` says that it may be set once, and how long it may be.
@@ -284,6 +293,18 @@ public:
     [[nodiscard]] constexpr Table priority(std::string_view column, Generated) const {
         return with(detail::Role::priority, column, true);
     }
+    /// Like priority(column), but larger values are claimed first.
+    [[nodiscard]] constexpr Table priority(std::string_view column, LargestFirst) const {
+        Table next = priority(column);
+        next.description_.largest_priority_first = true;
+        return next;
+    }
+    /// Like priority(column, generated), but larger values are claimed first.
+    [[nodiscard]] constexpr Table priority(std::string_view column, LargestFirst, Generated) const {
+        Table next = priority(column, generated);
+        next.description_.largest_priority_first = true;
+        return next;
+    }
 
     /// Sets the timestamp column that holds the due time. Enables delayed jobs and delayed retries.
     [[nodiscard]] constexpr Table due_at(TimeColumn column) const {
@@ -320,6 +341,20 @@ public:
         return with(detail::Role::processed_at, column, true);
     }
 
+    /// Like processed_at(), which it replaces, but also set when a job gets the dead status().
+    [[nodiscard]] constexpr Table finished_at(TimeColumn column) const {
+        Table next = processed_at(column);
+        next.description_.has_finished_at = true;
+        return next;
+    }
+
+    /// Sets a time column that records when a job's latest attempt was claimed. Renewals leave it
+    /// alone, and it never decides whether a job runs. A lease claim writes it at once; other
+    /// strategies write it with the outcome. Publishers omit it.
+    [[nodiscard]] constexpr Table started_at(TimeColumn column) const {
+        return with(detail::Role::started_at, column, true);
+    }
+
     /// Sets the nullable column for the start of a lease, and selects the lease strategy. Use it
     /// instead of locked_until(). Each renewal moves the start forward.
     ///
@@ -329,6 +364,14 @@ public:
         TimeColumn column, std::optional<std::chrono::milliseconds> lease = {}) const {
         Table next = *this;
         detail::set_locked_at(next.description_, column, lease);
+        return next;
+    }
+    /// Like locked_at(column, lease), but an ack does not clear the column or locked_by(), for
+    /// programs that would take such a row for a waiting job. A status() implies this.
+    [[nodiscard]] constexpr Table locked_at(
+        TimeColumn column, std::optional<std::chrono::milliseconds> lease, KeepAfterAck) const {
+        Table next = locked_at(column, lease);
+        next.description_.keeps_locked_at = true;
         return next;
     }
 
@@ -355,8 +398,15 @@ public:
 
     /// Sets a text column that receives the message of a job's latest failure. The message is
     /// cut to 2,000 bytes or to the length of the column.
-    [[nodiscard]] constexpr Table last_error(std::string_view column) const {
-        return with(detail::Role::last_error, column, true);
+    /// @param max_length A further limit in characters, such as that of a CHECK constraint; at least 1.
+    [[nodiscard]] constexpr Table last_error(
+        std::string_view column, std::optional<int> max_length = {}) const {
+        if (max_length && *max_length < 1)
+            detail::reject_column(
+                description_.table.view(), column, "max_length must be at least 1");
+        Table next = with(detail::Role::last_error, column, true);
+        next.description_.max_error_length = max_length;
+        return next;
     }
 
     /// Sets a JSON column (`jsonb` on PostgreSQL) that keeps a job's last 10 failures, oldest

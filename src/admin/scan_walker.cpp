@@ -244,7 +244,8 @@ void ScanWalker::seek(std::vector<Value> key, bool inclusive) {
 // Adds the rows with this prefix whose next column sorts after `value`, or all if that is null.
 void ScanWalker::add_ranges_after(const std::vector<Value>& prefix, const Value* value) {
     const bool nullable = scan_.key.at(prefix.size()).nullable;
-    const bool nulls_last = view_.t.dialect.index_features().nulls_last;
+    const bool nulls_last =
+        view_.t.dialect.index_features().nulls_last != scan_.key.at(prefix.size()).descending;
     if (value != nullptr && is_null_value(*value)) {
         if (!nulls_last) ranges_.push_back({prefix, KeyTest::not_null});
         return;

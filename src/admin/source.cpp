@@ -121,7 +121,7 @@ sql::Catalog read_columns(db::Database& database, const TableSpec& table) {
 std::vector<sql::CatalogIndex> read_indexes(db::Database& database, const TableSpec& table) {
     const auto& dialect = sql::dialect_for(database.kind());
     const auto rows = read_catalog_rows(database, table, dialect.catalog_indexes(table));
-    return sql::read_catalog({}, 0, rows.values, rows.columns).indexes;
+    return sql::read_catalog({}, 0, rows.values, rows.columns, &table).indexes;
 }
 
 sql::Catalog require_table(db::Database& database, const TableSpec& table) {

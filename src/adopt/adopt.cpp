@@ -1,8 +1,9 @@
-// Implements rowq::propose_table(): guesses the roles, and reviews the result as a worker would.
-#include "adopt/guess_roles.hpp"
+// Implements rowq::propose_table(): infers the roles, and reviews the result as a worker would.
+#include "adopt/infer_roles.hpp"
 #include "control/registry.hpp"
 #include "preflight/config_checks.hpp"
 #include "preflight/role_checks.hpp"
+#include "sql/column_types.hpp"
 #include "sql/recommended_indexes.hpp"
 
 #include <rowq/adopt.hpp>
@@ -12,10 +13,12 @@ namespace rowq::detail::adopt { namespace {
 
 // Says what workers will do where the table lacks a column.
 void explain_missing_roles(const TableSpec& table, std::vector<std::string>& notes) {
-    if (!table.keeps_done_jobs())
+    if (!table.has(Role::payload))
         notes.emplace_back(
-            "GUESS: every row is a job, and is DELETED after it has run. If a column marks finished "
-            "jobs, describe it as status or processed_at.");
+            "There is no payload column, so a command receives the whole row as JSON. In C++, bind the columns to a struct with rowq::table<Row>().");
+    if (table.has(Role::queue))
+        notes.emplace_back(
+            "The preview covers all queues. A worker serves one, by default the one named \"default\".");
     if (table.has(Status::running) && !table.writes_running())
         notes.emplace_back(
             "There is no lease column, so a running job is protected by a row lock and keeps the status pending. Rows that other programs have marked as running are left alone.");
@@ -26,22 +29,36 @@ void explain_missing_roles(const TableSpec& table, std::vector<std::string>& not
             (table.has(Role::queue) ? "queue." : "table with the same columns."));
 }
 
-// Loads the proposal as a worker would, and adds what the worker's startup checks would report.
-void review(Proposal& proposal, const admin::TableSurvey& survey) {
-    const TableSpec table(Access::description(
-        parse_config(format_toml(proposal), "the proposed description").tables.at(proposal.table)));
-    const auto& dialect = sql::dialect_for(survey.kind());
+// Loads the likely description as a worker would, and adds what the worker would report and do.
+void review(Proposal& proposal, Broker& broker, db::Database& database) try {
+    Proposal likely{proposal.table, likely_settings(proposal)};
+    for (auto& setting : likely.settings) {
+        if (setting.value.contains("lease")) {
+            setting.value["lease"] = "1h";
+            proposal.notes.emplace_back("A lease is assumed to last 1h.");
+        }
+        if (std::ranges::none_of(setting.value, &SettingValue::is_null)) continue;
+        proposal.notes.push_back("There is no preview, because " + setting.key + " lacks a value.");
+        return;
+    }
+    const auto described =
+        parse_config(format_toml(likely), "the description").tables.at(proposal.table);
+    const TableSpec table(Access::description(described));
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto catalog = preflight::read_catalog(database, table);
     explain_missing_roles(table, proposal.notes);
-    const SubscriptionOptions options;
-    const std::string queue;
-    for (const auto& finding : preflight::check_columns(
-             {.table = table, .queue = queue, .options = options, .lease = table.lease()}, dialect,
-             survey.catalog()))
-        proposal.notes.push_back("PROBLEM: " + finding.text() + ".");
-    for (const auto& finding : preflight::role_warnings(table, survey.catalog()))
+    const auto* due = sql::TableSql{dialect, table, catalog}.find(Role::due_at);
+    if (due != nullptr && !sql::is_integer(*due) && !due->type.ends_with("with time zone"))
+        proposal.notes.emplace_back(
+            "rowq reads times without a time zone as UTC, so other programs must store UTC too.");
+    for (const auto& finding : preflight::role_warnings(table, catalog))
         proposal.notes.push_back("WARNING: " + finding.text() + ".");
-    if (!index_advice(dialect, table, survey.catalog()).empty())
+    proposal.preview = preview_table(broker, described);
+    if (!index_advice(dialect, table, catalog).empty())
         proposal.indexes = required_indexes_ddl(dialect, table);
+} catch (const Error& error) {
+    if (error.code() != ErrorCode::schema && error.code() != ErrorCode::invalid_config) throw;
+    proposal.notes.push_back(std::string("PROBLEM: ") + error.what() + ".");
 }
 
 // Adds the claim settings that the table's workers must use.
@@ -53,15 +70,15 @@ void add_registration(Proposal& proposal, db::Database& database) {
         std::erase_if(proposal.settings, [](const Setting& setting) {
             return setting.key == "locked_at" || setting.key == "locked_until";
         });
-    const char* const comment = "As registered for this table.";
+
     if (!registered->lock_key.empty())
-        proposal.settings.push_back({"lock_key", registered->lock_key, comment});
+        proposal.settings.push_back({"lock_key", registered->lock_key});
     if (!registered->order) return;
     std::erase_if(proposal.settings, [&](const Setting& setting) {
         return (setting.key == "partition_key" && groups_by_queue(*registered->order)) ||
                setting.key == "null_queue";
     });
-    proposal.settings.push_back({"order", to_string(*registered->order), comment});
+    proposal.settings.push_back({"order", to_string(*registered->order)});
 }
 
 }} // namespace rowq::detail::adopt
@@ -70,14 +87,17 @@ namespace rowq {
 
 TableProposal propose_table(Broker& broker, const std::string& table) {
     const auto database = detail::database_of(broker).lock();
-    const detail::admin::TableSurvey survey(*database, table);
-    auto proposal = detail::adopt::guess_roles(survey);
+    const detail::adopt::TableSurvey survey(*database, table);
+    auto proposal = detail::adopt::infer_roles(survey);
     detail::adopt::add_registration(proposal, *database);
-    detail::adopt::review(proposal, survey);
-    TableProposal result{
-        format_toml(proposal), format_cpp(proposal), {}, proposal.notes, proposal.indexes};
-    for (const auto& setting : proposal.settings) {
-        if (!setting.guess.empty()) result.guesses[setting.key] = setting.guess;
+    detail::adopt::review(proposal, broker, *database);
+    TableProposal result{format_toml(proposal), format_cpp(proposal), {},
+                         proposal.notes,        proposal.indexes,     proposal.preview};
+    for (const auto& open : proposal.questions) {
+        result.questions.push_back(
+            {open.subject, open.text, open.evidence, {}, open.first_is_likely});
+        for (const auto& answer : open.answers)
+            result.questions.back().answers.push_back(toml_line(answer));
     }
     return result;
 }

@@ -32,7 +32,7 @@ void SchemaTracker::refresh_indexes(const Queue& queue) {
     if (!queue.dialect.index_features().hints) return;
     const std::lock_guard lock(mutex_);
     if (const auto rows = try_read_catalog(queue, queue.dialect.catalog_indexes(queue.table))) {
-        auto indexes = sql::read_catalog({}, 0, rows->values, rows->columns).indexes;
+        auto indexes = sql::read_catalog({}, 0, rows->values, rows->columns, &queue.table).indexes;
         if (indexes != catalog_.indexes) {
             catalog_.indexes = std::move(indexes);
             regenerate(queue);

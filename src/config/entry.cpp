@@ -144,12 +144,29 @@ std::map<std::string, std::string> Entry::named_texts(std::string_view key) {
     return all;
 }
 
+StatusValue Entry::status_of(std::string_view key, const toml::node& node) const {
+    if (const auto* whole = node.as_integer()) return whole->get();
+    if (const auto* truth = node.as_boolean()) return truth->get();
+    if (const auto* word = node.as_string()) return word->get();
+    reject(key, fmt::format("{} must be a string, an integer, true or false", key));
+}
+
 std::optional<StatusValue> Entry::status_value(std::string_view key) {
     const auto* node = find(key);
+    return node == nullptr ? std::nullopt : std::optional(status_of(key, *node));
+}
+
+std::optional<PendingValues> Entry::pending_values(std::string_view key) {
+    const auto* node = find(key);
     if (node == nullptr) return std::nullopt;
-    if (const auto* whole = node->as_integer()) return whole->get();
-    if (const auto* truth = node->as_boolean()) return truth->get();
-    return get<std::string>(key, "a string, an integer, true or false").value();
+    const auto* list = node->as_array();
+    if (list == nullptr) return PendingValues(status_of(key, *node));
+    if (list->empty() || list->size() > max_pending_values)
+        reject(key, fmt::format("{} takes 1 to {} values", key, max_pending_values));
+    PendingValues values(status_of(key, list->front()));
+    for (std::size_t i = 1; i < list->size(); ++i)
+        values.others.at(i - 1) = status_of(key, list->at(i));
+    return values;
 }
 
 void Entry::section(std::string_view key, const Read& read) {

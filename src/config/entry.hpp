@@ -49,6 +49,7 @@ public:
     [[nodiscard]] std::optional<std::int64_t> integer(std::string_view key);
     [[nodiscard]] std::optional<int> number(std::string_view key, int min, int max);
     [[nodiscard]] std::optional<StatusValue> status_value(std::string_view key);
+    [[nodiscard]] std::optional<PendingValues> pending_values(std::string_view key);
     [[nodiscard]] std::vector<std::string> keys() const;
 
     template <class T>
@@ -89,6 +90,7 @@ public:
 private:
     template <class T>
     [[nodiscard]] std::optional<T> get(std::string_view key, const char* expected);
+    [[nodiscard]] StatusValue status_of(std::string_view key, const toml::node& node) const;
     [[nodiscard]] const toml::node* find(std::string_view key);
     [[nodiscard]] std::string name_of(std::string_view key) const;
     [[nodiscard]] std::string advice_for(std::string_view unknown) const;

@@ -49,6 +49,9 @@ void read_role(Description& table, Role role, const std::string& name, Entry& op
     const auto is_generated = options.flag("generated");
     if (role == Role::id) table.id_format = read_id_format(options);
     if (role == Role::attempt) update(table.first_attempt, options.number("from", 0, 1));
+    if (role == Role::priority) update(table.largest_priority_first, options.flag("largest_first"));
+    if (role == Role::last_error)
+        table.max_error_length = options.number("max_length", 1, max_count);
     options.attempt([&] {
         add_time_column(table, role, column, is_generated.value_or(true));
         table.columns.at(table.count - 1).infers_generated = !is_generated.has_value();
@@ -57,7 +60,8 @@ void read_role(Description& table, Role role, const std::string& name, Entry& op
 }
 
 void read_status(Description& table, const std::string& name, Entry& options) {
-    const auto pending = options.status_value("pending"), done = options.status_value("done");
+    const auto pending = options.pending_values("pending");
+    const auto done = options.status_value("done");
     const auto running = options.status_value("running"), dead = options.status_value("dead");
     options.require(
         pending && done,
@@ -69,20 +73,39 @@ void read_status(Description& table, const std::string& name, Entry& options) {
     });
 }
 
+void reject_open_questions(Entry& entry, const std::string& table) {
+    std::string listed;
+    for (const auto& [subject, text] : entry.named_texts("question"))
+        listed += fmt::format(" [{}] {}", subject, text);
+    if (listed.empty()) return;
+    entry.reject(
+        "question",
+        fmt::format(
+            "the description of {} has open questions; for each, uncomment an answer if one applies, and delete the question's line:{}",
+            table, listed));
+}
+
 void read_columns(Description& table, Entry& entry) {
     entry.require(entry.has("id"), "a table needs an id column: id = \"..\"");
     for (const Role role :
          {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt, Role::locked_until,
           Role::processed_at, Role::partition_key, Role::headers, Role::payload, Role::locked_by,
           Role::failed_at, Role::last_error, Role::errors, Role::created_at, Role::bucket,
-          Role::unique_key, Role::kind}) {
+          Role::unique_key, Role::kind, Role::started_at}) {
         entry.column(rowq::to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });
     }
+    entry.column("finished_at", [&](const auto& name, Entry& options) {
+        options.require(
+            !entry.has("processed_at"), "set processed_at or finished_at, but not both");
+        read_role(table, Role::processed_at, name, options);
+        table.has_finished_at = true;
+    });
     entry.column("locked_at", [&](const auto& name, Entry& options) {
         const auto column = read_time_column(name, options);
         const auto lease = options.duration("lease");
+        update(table.keeps_locked_at, options.flag("keep_after_ack"));
         options.attempt([&] { set_locked_at(table, column, lease); });
     });
     entry.column(
@@ -208,6 +231,7 @@ private:
 
     void read_table(Entry& entry) {
         const auto name = entry.text("name").value_or("");
+        reject_open_questions(entry, name);
         Description table;
         entry.attempt([&] { set_table(table, name); });
         read_columns(table, entry);

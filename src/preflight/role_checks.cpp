@@ -33,29 +33,36 @@ std::string status_value_hint(const sql::CatalogColumn& column, const Value& val
     return length && characters > *length ? "use a shorter value" : "";
 }
 
-void check_status(const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
+std::vector<std::pair<Status, Value>> described_statuses(const TableSpec& table) {
+    std::vector<std::pair<Status, Value>> all;
     for (const auto status : all_statuses) {
-        if (!table.has(status)) continue;
-        const auto hint = status_value_hint(column, table.value(status));
+        for (auto& value : table.values(status)) all.emplace_back(status, std::move(value));
+    }
+    return all;
+}
+
+void check_status(const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
+    for (const auto& [status, value] : described_statuses(table)) {
+        const auto hint = status_value_hint(column, value);
         if (hint.empty()) continue;
         findings.push_back(
             {ErrorCode::schema,
              fmt::format(
                  "column \"{}\" is {} and cannot store {}, the value of the status {}", column.name,
-                 column.type, sql::constant(table.value(status)), to_string(status)),
+                 column.type, sql::constant(value), to_string(status)),
              hint});
     }
 }
 
 void check_status_default(
     const TableSpec& table, const sql::CatalogColumn& column, Findings& findings) {
-    const auto is_default = [&](Status status) {
-        const auto* text = std::get_if<std::string>(&table.value(status));
+    const auto is_default = [&](const auto& status) {
+        const auto* text = std::get_if<std::string>(&status.second);
         return text != nullptr &&
                column.default_value.value_or("").find(*text) != std::string::npos;
     };
     if (!sql::is_text(column) || !column.default_value ||
-        std::ranges::any_of(all_statuses, is_default))
+        std::ranges::any_of(described_statuses(table), is_default))
         return;
     findings.push_back(
         {ErrorCode::schema,
@@ -132,9 +139,9 @@ std::vector<std::string> read_optional_texts(
 // Ignores case, as the column's collation may.
 void check_status_constraint(db::Database& database, const TableSpec& table, Findings& findings) {
     const auto& column = table.column(Role::status);
-    const auto allowed = checked_values(database, table, column);
-    for (const auto status : all_statuses) {
-        const auto* text = std::get_if<std::string>(&table.value(status));
+    const auto allowed = sql::values_allowed_by(check_constraints(database, table), column);
+    for (const auto& [status, value] : described_statuses(table)) {
+        const auto* text = std::get_if<std::string>(&value);
         if (allowed.empty() || text == nullptr ||
             std::ranges::count(allowed, sql::lower(*text), sql::lower) > 0)
             continue;
@@ -145,6 +152,22 @@ void check_status_constraint(db::Database& database, const TableSpec& table, Fin
                  column, *text, to_string(status)),
              fmt::format("use one of \"{}\"", fmt::join(allowed, "\", \""))});
     }
+}
+
+// The database compares the values, because the column's type and collation decide what is equal.
+void check_statuses_occur(db::Database& database, const TableSpec& table, Findings& findings) {
+    constexpr int rows = 1'000;
+    const auto matches = read_optional_texts(
+        database, sql::select_status_matches({sql::dialect_for(database.kind()), table}, rows));
+    if (matches != std::vector<std::string>{"0"}) return;
+    const auto& column = table.column(Role::status);
+    const auto seen = sql::joined(sample_values(database, table, column, rows), ", ");
+    findings.push_back(
+        {ErrorCode::schema,
+         fmt::format(
+             "none of the oldest and newest rows has a described status, so they never run: column \"{}\" holds {}",
+             column, seen.empty() ? "NULL" : printable(shortened(seen, 200))),
+         "check the values of status", Severity::warning});
 }
 
 // Present times have 10 digits as seconds and 13 as milliseconds. Values that are too large only
@@ -218,21 +241,26 @@ Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
     return findings;
 }
 
+std::optional<Finding> check_not_view(const std::string& name, const sql::Catalog& catalog) {
+    if (catalog.kind != sql::TableKind::view) return std::nullopt;
+    return Finding{
+        ErrorCode::schema,
+        name + " is a view, and no constraint shows that each of its ids stands for one row",
+        "describe the table behind this view, with the view's condition as its where"};
+}
+
 // Each statement on a table with buckets names the job's bucket too.
 std::optional<Finding> check_unique_id(const sql::TableSql& t) {
     const auto& id = t.table.column(Role::id);
     std::vector key{id};
     if (t.table.bucketed()) key.push_back(t.table.column(Role::bucket));
+    if (auto error = check_not_view(t.table.name(), t.catalog)) return error;
     if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique(key))
         return std::nullopt;
     const auto message = fmt::format(
         "no unique constraint covers the id column \"{}\" alone, so finishing one job could "
         "change another row with the same id",
         id);
-    if (t.catalog.kind == sql::TableKind::view)
-        return Finding{
-            ErrorCode::schema, message,
-            "describe the table behind this view, with the view's condition as its where"};
     auto ddl = t.dialect.index_ddl(t.table, {"_unique_id", "(" + t.id + ")", ""});
     ddl.insert(ddl.find("INDEX"), "UNIQUE ");
     // An index of that name is one whose creation failed, and must not be taken for a success.
@@ -291,7 +319,8 @@ std::optional<Finding> check_lease_length(const TableSpec& table) {
 std::optional<Finding> check_filter(const sql::Dialect& dialect, const TableSpec& table) {
     if (!table.writes_running()) return std::nullopt;
     const auto tokens = sql::fragment_tokens(dialect, table.condition());
-    for (const Role role : {Role::status, Role::attempt, Role::locked_until, Role::locked_by}) {
+    for (const Role role :
+         {Role::status, Role::attempt, Role::locked_until, Role::locked_by, Role::started_at}) {
         if (!table.has(role)) continue;
         const auto& name = table.column(role);
         const auto is_column = [&](std::string_view token) {
@@ -318,7 +347,7 @@ sql::Catalog read_catalog(db::Database& database, const TableSpec& table) {
     if (columns.rows() == 0) return {};
     const auto indexes = read(dialect.catalog_indexes(table));
     auto catalog =
-        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns, &table);
     const auto keys = read(dialect.catalog_unique_keys(table));
     for (std::size_t i = 0; i < keys.rows(); ++i) {
         if (i == 0 || keys.at(i, 0) != keys.at(i - 1, 0)) catalog.unique_keys.emplace_back();
@@ -344,6 +373,8 @@ Findings check_content(
         if (column.role == Role::status && sql::is_text(*catalog.find(column.name)))
             check_status_constraint(database, table, findings);
     }
+    if (findings.empty() && table.has(Role::status))
+        check_statuses_occur(database, table, findings);
     return findings;
 }
 
@@ -353,11 +384,9 @@ std::vector<std::string> sample_values(
         database, sql::select_sample(sql::dialect_for(database.kind()), table, column, rows));
 }
 
-std::vector<std::string> checked_values(
-    db::Database& database, const TableSpec& table, std::string_view column) {
-    const auto texts =
-        read_optional_texts(database, sql::select_check_constraints(database.kind(), table));
-    return sql::values_allowed_by(sql::joined(texts, ", "), column);
+std::string check_constraints(db::Database& database, const TableSpec& table) {
+    return sql::joined(
+        read_optional_texts(database, sql::select_check_constraints(database.kind(), table)), ", ");
 }
 
 } // namespace rowq::detail::preflight

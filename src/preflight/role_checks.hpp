@@ -14,6 +14,10 @@ namespace rowq::detail::preflight {
 // Returns warnings about a description that works, but probably not as intended.
 [[nodiscard]] Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog);
 
+// Returns an error if the name stands for a view.
+[[nodiscard]] std::optional<Finding> check_not_view(
+    const std::string& name, const sql::Catalog& catalog);
+
 // Returns an error if a statement for one job could change a second row that has the same id.
 [[nodiscard]] std::optional<Finding> check_unique_id(const sql::TableSql& t);
 
@@ -31,7 +35,7 @@ namespace rowq::detail::preflight {
 // Reads all that the catalog says about the table. The result has no columns if there is none.
 [[nodiscard]] sql::Catalog read_catalog(db::Database& database, const TableSpec& table);
 
-// Finds status values that a constraint forbids, and epoch columns with the wrong unit. Sends no
+// Finds status values that a constraint forbids or that no row has, and epoch columns with the wrong unit. Sends no
 // query for a table without such columns.
 [[nodiscard]] Findings check_content(
     db::Database& database, const TableSpec& table, const sql::Catalog& catalog);
@@ -41,8 +45,7 @@ namespace rowq::detail::preflight {
 [[nodiscard]] std::vector<std::string> sample_values(
     db::Database& database, const TableSpec& table, std::string_view column, int rows);
 
-// The strings to which a CHECK constraint limits a column. Empty if there is no such constraint.
-[[nodiscard]] std::vector<std::string> checked_values(
-    db::Database& database, const TableSpec& table, std::string_view column);
+// SQL text that includes the CHECK constraints of the table. Empty if they cannot be read.
+[[nodiscard]] std::string check_constraints(db::Database& database, const TableSpec& table);
 
 } // namespace rowq::detail::preflight

@@ -26,6 +26,7 @@ Findings StartupChecks::check_table() {
         if (findings_.empty()) read_catalog();
         if (findings_.empty()) check_table_topology();
         if (!findings_.empty()) return findings_;
+        if (auto error = check_not_view(table.name(), catalog_)) return {std::move(*error)};
         findings_ = check_columns(request_, dialect_, catalog_);
         if (auto error = check_unique_id({dialect_, table, catalog_}))
             findings_.push_back(std::move(*error));

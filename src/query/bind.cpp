@@ -64,6 +64,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
                                      : argument_of_insert(parameter, inputs.row, written);
     case sql::Parameter::token: return inputs.token;
     case sql::Parameter::stamp: return inputs.stamp;
+    case sql::Parameter::claimed_at: return inputs.claimed_at;
     case sql::Parameter::expiry: return inputs.expiry;
     case sql::Parameter::due_at: return inputs.due_at;
     case sql::Parameter::destination: return inputs.destination;
@@ -208,6 +209,7 @@ std::optional<Id> decode_id(const sql::Statement& statement, const Value& value)
 
 ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std::size_t row) {
     ClaimedRow claimed;
+    claimed.content.claimed_at = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
         read_output(claimed, statement.outputs[i], result.at(row, i), statement);
     if (!statement.json_columns) return claimed;

@@ -88,6 +88,7 @@ struct Inputs {
     Value key = {};
     Bucket bucket = 0;
     std::string stamp = {};
+    Timestamp claimed_at{};
 };
 
 // Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.

@@ -108,6 +108,7 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
     };
     const bool dead = base_state(state) == JobState::dead, moved = dead && view.has_dead_letters();
     add(dead ? Role::failed_at : Role::processed_at);
+    if (dead && t.table.dead_sets_processed_at()) add(Role::processed_at);
     if (moved && t.has(Role::errors))
         tests.push_back(
             t.dialect.last_failure(t.column(Role::errors), "time") +
@@ -116,6 +117,7 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
     if (!moved && !t.table.has(dead ? Status::dead : Status::done)) return tests;
     if (t.has(Role::locked_until) && t.table.find(Role::locked_until)->is_lease_start)
         add(Role::locked_until);
+    add(Role::started_at);
     add(Role::created_at);
     return tests;
 }

@@ -30,12 +30,15 @@ std::string normalized(std::string_view condition) {
     std::string text = lower(condition);
     for (auto cast = text.find("::"); cast != std::string::npos; cast = text.find("::", cast)) {
         const auto end =
-            text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_[]", cast + 2);
+            text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_[].\"", cast + 2);
         text.erase(cast, end - cast);
+        if (text.compare(cast, 8, " varying") == 0) text.erase(cast, 8);
     }
     std::erase_if(text, [](char c) {
         return std::string_view(" \t\r\n()\"`[];").find(c) != std::string_view::npos;
     });
+    constexpr std::string_view any = "=anyarray"; // PostgreSQL's spelling of IN
+    if (const auto at = text.find(any); at != std::string::npos) text.replace(at, any.size(), "in");
     return text;
 }
 
@@ -55,7 +58,7 @@ std::vector<std::string> terms_of(std::string_view condition) {
 std::string pending_term(const TableSpec& table, Role marker) {
     const std::string& name = table.column(marker);
     if (marker != Role::status) return normalized(name + " is null");
-    return normalized(name + " = " + constant(table.value(Status::pending)));
+    return normalized(name + is_one_of(table.values(Status::pending)));
 }
 
 // True if the index covers all pending jobs. A partial index may exclude only other rows.
@@ -99,7 +102,9 @@ IndexChoice choose_index(
         if (role == Role::priority && !table.sorts_by_priority()) continue;
         if (table.has(role)) wanted.push_back(table.column(role));
     }
-    const auto fixed = fixed_columns(dialect, table);
+    auto fixed = fixed_columns(dialect, table);
+    if (needs_status_predicate(dialect, table) && std::ranges::count(order, table.order_role()) > 0)
+        std::erase(fixed, normalized(table.column(Role::status)));
     IndexChoice best;
     int best_filters = -1;
     for (const auto& index : catalog.indexes) {
@@ -162,7 +167,7 @@ bool Catalog::is_in_unique_key(std::string_view column) const {
 
 Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
-    std::size_t index_width) {
+    std::size_t index_width, const TableSpec* table) {
     Catalog catalog;
     for (std::size_t i = 0; column_width >= 5 && i + column_width <= columns.size();
          i += column_width) {
@@ -180,9 +185,15 @@ Catalog read_catalog(
             catalog.indexes.push_back({name, {}, text_of(indexes[i + 4])});
             cut = false;
         }
-        cut = cut || std::holds_alternative<Null>(indexes[i + 2]) || flag_of(indexes[i + 3]);
+        const std::string column = text_of(indexes[i + 2]);
+        const bool descends = flag_of(indexes[i + 3]);
+        catalog.indexes.back().all_columns.push_back(column);
+        if (descends) catalog.indexes.back().descending.push_back(column);
+        const auto* described = table != nullptr ? table->find_named(column) : nullptr;
+        cut = cut || std::holds_alternative<Null>(indexes[i + 2]) ||
+              descends != (described != nullptr && table->descends(described->role));
         catalog.indexes.back().complete = !cut;
-        if (!cut) catalog.indexes.back().columns.push_back(text_of(indexes[i + 2]));
+        if (!cut) catalog.indexes.back().columns.push_back(column);
     }
     return catalog;
 }
@@ -206,11 +217,16 @@ IndexChoice choose_status_index(
 IndexChoice choose_lease_index(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     if (table.writes_running()) return choose_status_index(dialect, table, catalog);
-    const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
+    std::string leased = table.column(Role::locked_until) + " is not null";
+    if (table.keeps_locked_at()) leased += " and " + table.column(Role::processed_at) + " is null";
     return choose_index(
         dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
-            return index.predicate.empty() || normalized(index.predicate) == leased;
+            return index.predicate.empty() || normalized(index.predicate) == normalized(leased);
         });
+}
+
+bool needs_status_predicate(const Dialect& dialect, const TableSpec& table) {
+    return table.has_several_pending() && dialect.index_features().partial;
 }
 
 bool holds_rows(const CatalogIndex& index, std::string_view condition) {

@@ -31,10 +31,12 @@ struct CatalogColumn {
 
 struct CatalogIndex {
     std::string name;
-    // The leading columns, up to the first expression or descending column.
+    // The leading columns, up to the first expression or column that sorts against the claim order.
     std::vector<std::string> columns;
     std::string predicate; // the WHERE clause of a partial index, as the database reports it
     bool complete = true;  // `columns` lists all of them
+    std::vector<std::string> all_columns = {}; // "" for an expression
+    std::vector<std::string> descending = {};
 
     bool operator==(const CatalogIndex&) const = default;
 };
@@ -58,10 +60,10 @@ struct Catalog {
 
 // Builds a Catalog from two query results, each flattened row by row: Dialect::catalog_columns
 // (name, type, nullable, computed, default, optionally max_character_bytes) and Dialect::catalog_indexes (index, position, column or NULL,
-// descending, predicate).
+// descending, predicate). The claim order is that of `table`, or else ascending.
 [[nodiscard]] Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
-    std::size_t index_width);
+    std::size_t index_width, const TableSpec* table = nullptr);
 
 // The best index for one kind of search.
 struct IndexChoice {
@@ -80,6 +82,10 @@ struct IndexChoice {
 // Chooses the index that finds the leased rows of a FIFO group, or those with a running status.
 [[nodiscard]] IndexChoice choose_lease_index(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
+
+// Whether the claim index selects the pending jobs by its predicate. An index that starts with the
+// status has one range for each pending value, which a claim has to sort.
+[[nodiscard]] bool needs_status_predicate(const Dialect& dialect, const TableSpec& table);
 
 // Whether the index has all rows that meet `condition`, judging by the terms of its predicate.
 [[nodiscard]] bool holds_rows(const CatalogIndex& index, std::string_view condition);

@@ -155,6 +155,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::due_at:
     case Role::locked_until:
     case Role::failed_at:
+    case Role::started_at:
     case Role::created_at:
     case Role::processed_at: return time_problem(column, role);
     case Role::errors:
@@ -205,6 +206,10 @@ bool is_text(const CatalogColumn& column) {
     return has_type_name(
         column, {"char", "character", "varchar", "nvarchar", "tinytext", "text", "mediumtext",
                  "longtext", "clob", "citext"});
+}
+
+bool holds_bytes(const CatalogColumn& column) {
+    return type_contains(column, {"blob", "bytea", "binary"});
 }
 
 ValueKind value_kind(const CatalogColumn& column) {

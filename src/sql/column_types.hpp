@@ -19,6 +19,7 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] bool is_integer(const CatalogColumn& column);
 [[nodiscard]] bool is_text(const CatalogColumn& column);
+[[nodiscard]] bool holds_bytes(const CatalogColumn& column);
 [[nodiscard]] bool is_sequence(const CatalogColumn& column); // the database numbers the rows
 
 [[nodiscard]] ValueKind value_kind(const CatalogColumn& column);

@@ -54,8 +54,7 @@ Statement count_rows_up_to_limit(const TableSql& t) {
 
 Statement select_front_of_queue(const TableSql& t, bool after_priority) {
     const auto scan = ordered_scan(t);
-    const Sql after =
-        after_priority ? t.column(Role::priority) + " > " + Parameter::cursor_priority : Sql();
+    const Sql after = after_priority ? t.priority_follows() + Parameter::cursor_priority : Sql();
     return t.statement(
         "SELECT " + t.id + ", " + condition_as_flag(in_state(t, RowState::due)) + ", " +
         column_if_present(t, Role::priority) + " FROM " + t.hinted(t.claim_index().index) +

@@ -62,7 +62,7 @@ Sql head_id(const TableSql& t, std::string_view group) {
         return first_of_group(t, group, t.id, may_be_head(t));
     const std::string priority = t.column(Role::priority);
     const auto first_due_after = [&](const TableSql& source, const std::string& first) {
-        const std::string is_later = priority + " > " + first + "." + priority;
+        const std::string is_later = t.priority_follows() + first + "." + priority;
         return first_of_group(source, group, t.id, conjunction({is_later, may_be_head(t)}));
     };
     const Sql has_place = conjunction({is_pending(t), is_not_deferred(t)});
@@ -78,8 +78,8 @@ Sql head_id(const TableSql& t, std::string_view group) {
     later.name += " AS rowq_later";
     head << " WHEN " << priority << " = (SELECT " << priority << " FROM "
          << later.hinted(t.claim_index().index) << where({in_queue(t, group), is_pending(t)})
-         << " ORDER BY " << t.column(Role::queue) << " DESC, " << priority
-         << " DESC LIMIT 1) THEN NULL ELSE " << first_due_after(later, t.name) << " END";
+         << " ORDER BY " << t.column(Role::queue) << " DESC, " << t.priority_order(true)
+         << " LIMIT 1) THEN NULL ELSE " << first_due_after(later, t.name) << " END";
     return first_of_group(t, group, head, has_place);
 }
 
@@ -140,9 +140,10 @@ FirstJobs first_jobs(const TableSql& t) {
         !t.nullable(Role::due_at)) {
         const std::string priority = t.column(Role::priority);
         has_place = conjunction(
-            {may_be_head(t, DueTime::any), priority + " >= (SELECT " + priority + " FROM " +
-                                               t.name + " WHERE " + t.id + " = " + head_id(t) +
-                                               " LIMIT 1)"});
+            {may_be_head(t, DueTime::any),
+             priority + (t.table.descends(Role::priority) ? " <= " : " >= ") + "(SELECT " +
+                 priority + " FROM " + t.name + " WHERE " + t.id + " = " + head_id(t) +
+                 " LIMIT 1)"});
     }
     const auto scan = ordered_scan(t);
     // IS TRUE makes the planner look each job up by its id only.
@@ -155,7 +156,7 @@ FirstJobs first_jobs(const TableSql& t) {
                 {in_queue(t), is_claimable(t), group_has_no(t, Leases::active_or_expired),
                  follows_no_dead_job(t)}) +
             ") IS TRUE",
-        " ORDER BY " + joined(order, ", ")};
+        " ORDER BY " + t.claim_order(order)};
 }
 
 Statement require_finished(const TableSql& t, const Sql& rows) {

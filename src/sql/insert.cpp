@@ -39,6 +39,7 @@ std::optional<Parameter> written(
     case Role::unique_slot:
     case Role::locked_by:
     case Role::failed_at:
+    case Role::started_at:
     case Role::last_error:
     case Role::errors:
     case Role::order_by:

@@ -54,16 +54,19 @@ std::vector<TableSection> table_sections(const JobView& view) {
     if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
     if (!view.is_dead_letter_table && table.has(Role::due_at))
         unfinished.push_back(JobState::scheduled);
-    std::vector<Status> open{Status::pending};
-    if (table.has(Status::running)) open.push_back(Status::running);
+    std::vector<MarkerTest> open;
+    for (const Status each : {Status::pending, Status::running}) {
+        for (const auto& value : table.values(each))
+            open.push_back({Role::status, MarkerTest::equals, constant(value)});
+    }
+    if (open.empty()) open.push_back(status(Status::pending));
 
-    for (const Status each : open)
-        add({status(each), unprocessed, {Role::failed_at, MarkerTest::null}}, unfinished);
+    for (const auto& each : open)
+        add({each, unprocessed, {Role::failed_at, MarkerTest::null}}, unfinished);
     if (table.has(Status::dead)) add({status(Status::dead)}, {JobState::dead});
-    for (const Status each : open) {
+    for (const auto& each : open) {
         if (table.has(Role::failed_at))
-            add({{Role::failed_at, MarkerTest::not_null}, status(each), unprocessed},
-                {JobState::dead});
+            add({{Role::failed_at, MarkerTest::not_null}, each, unprocessed}, {JobState::dead});
     }
     if (table.has(Status::done))
         add({status(Status::done)}, {JobState::done});
@@ -132,7 +135,10 @@ private:
                 scan_.by_queue = true;
             else
                 in_key = true;
-            scan_.key.push_back({scan_.order.back(), column->nullable && test == nullptr});
+            scan_.key.push_back(
+                {scan_.order.back(), column->nullable && test == nullptr,
+                 std::ranges::count(index_.descending, name) > 0});
+            scan_.order.back() = scan_.key.back().order();
             if (name == id) break;
         }
         if (std::ranges::count(index_.columns, id) == 0) {
@@ -237,13 +243,14 @@ std::vector<JobScan> all_job_scans(const JobView& view) {
     return scans;
 }
 
-Sql key_test(const std::string& column, const KeyRange& range) {
+Sql key_test(const JobScan::KeyColumn& key, const KeyRange& range) {
+    const std::string& column = key.name;
     std::vector<Sql> operands;
     for (const auto& operand : range.operands) operands.push_back(Sql::value(operand));
     switch (range.test) {
     case KeyRange::Test::null: return column + " IS NULL";
     case KeyRange::Test::not_null: return column + " IS NOT NULL";
-    case KeyRange::Test::above: return column + " > " + operands.at(0);
+    case KeyRange::Test::above: return column + (key.descending ? " < " : " > ") + operands.at(0);
     case KeyRange::Test::at_most: return column + " <= " + operands.at(0);
     case KeyRange::Test::among: return column + " IN (" + separated(operands, ", ") + ")";
     case KeyRange::Test::none: break;
@@ -255,7 +262,8 @@ Sql key_test(const std::string& column, const KeyRange& range) {
 std::string key_range_order(const TableSql& t, const JobScan& scan, std::size_t fixed_columns) {
     if (!t.dialect.index_features().ordered_after_null) return joined(scan.order, ", ");
     std::vector<std::string> names;
-    for (std::size_t i = fixed_columns; i < scan.key.size(); ++i) names.push_back(scan.key[i].name);
+    for (std::size_t i = fixed_columns; i < scan.key.size(); ++i)
+        names.push_back(scan.key[i].order());
     return names.empty() ? t.id : joined(names, ", ");
 }
 
@@ -294,7 +302,7 @@ Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range
         else
             conditions.push_back(column + " = " + value);
     }
-    if (fixed < scan.key.size()) conditions.push_back(key_test(scan.key[fixed].name, range));
+    if (fixed < scan.key.size()) conditions.push_back(key_test(scan.key[fixed], range));
     const std::size_t tested_null = range.test == KeyRange::Test::null ? 1 : 0;
     return " FROM " + t.hinted(scan.index) + where(conditions) + " ORDER BY " +
            key_range_order(t, scan, fixed + tested_null);

@@ -14,6 +14,9 @@ struct JobScan {
     struct KeyColumn {
         std::string name; // quoted
         bool nullable = false;
+        bool descending = false; // KeyRange::Test::above then means a smaller value
+
+        [[nodiscard]] std::string order() const { return descending ? name + " DESC" : name; }
     };
 
     const CatalogIndex* index = nullptr; // null: reads the whole table in id order

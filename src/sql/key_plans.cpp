@@ -28,10 +28,10 @@ Statement select_front_keys(const TableSql& t) {
     };
     if (!t.scans_by_priority() || t.dialect.index_features().hints) return t.statement(select(""));
     const std::string priority = t.column(Role::priority);
-    const Sql first = select_first(t, priority, {in_queue(t), is_pending(t)}, priority);
+    const Sql first = select_first(t, priority, {in_queue(t), is_pending(t)}, t.priority_order());
     return t.statement(
         "SELECT * FROM (" + select(priority + " = " + first) +
-        ") AS rowq_first UNION ALL SELECT * FROM (" + select(priority + " > " + first) +
+        ") AS rowq_first UNION ALL SELECT * FROM (" + select(t.priority_follows() + first) +
         ") AS rowq_rest" + limit);
 }
 
@@ -49,7 +49,8 @@ Sql key_is_due(const TableSql& t, const Sql& of_key) {
                       t.time(Role::due_at, Parameter::now);
     if (t.has(Role::priority)) {
         const std::string priority = t.column(Role::priority);
-        const std::string reverse = (sorts_by_key(t) ? key + " DESC, " : "") + priority + " DESC";
+        const std::string reverse =
+            (sorts_by_key(t) ? key + " DESC, " : "") + t.priority_order(true);
         all_delayed << " AND " << select_first(t, priority, pending, order) << " = "
                     << select_first(t, priority, pending, reverse);
     }

@@ -53,7 +53,8 @@ std::optional<Role> range_role(const TableSql& t) {
     if (!t.dialect.index_features().prefers_primary_key || index == nullptr ||
         t.table.sorts_by_priority() || t.sorts_by_due_time() || t.table.reads_by_key())
         return std::nullopt;
-    const bool by_status = index->predicate.empty() && t.has(Role::status) && skips_finished;
+    const bool by_status = index->predicate.empty() && t.has(Role::status) && skips_finished &&
+                           !t.table.has_several_pending();
     if (index->predicate.empty() && !by_status && !t.table.strict_order()) return std::nullopt;
     std::optional<Role> last;
     for (const auto& name : index->columns) {

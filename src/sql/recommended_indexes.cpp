@@ -8,54 +8,6 @@
 
 namespace rowq::detail::sql {
 
-std::vector<std::string> index_advice(
-    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
-    std::vector<std::string> texts;
-    const auto claims = choose_claim_index(dialect, table, catalog);
-    if (claims.index == nullptr)
-        texts.push_back(
-            "no index serves the claim order, so claims slow down as the backlog grows; add: " +
-            claim_index_ddl(dialect, table));
-    else if (!claims.skips_finished)
-        texts.push_back(
-            "claims scan finished rows in index \"" + claims.index->name +
-            "\" and slow down as these accumulate; add: " + claim_index_ddl(dialect, table));
-    else if (table.writes_running() && !choose_lease_index(dialect, table, catalog).skips_finished)
-        texts.push_back(
-            "no index finds the running jobs, so the search for expired leases reads the whole table; add: " +
-            claim_index_ddl(dialect, table));
-    else if (
-        table.dead_head_blocks() && table.has(Status::dead) &&
-        !choose_status_index(dialect, table, catalog).skips_finished)
-        texts.push_back(
-            "no index finds the dead jobs of a FIFO group, so claims read finished rows; add: " +
-            claim_index_ddl(dialect, table));
-    if (auto advice = table.fair() ? key_index_advice(dialect, table, catalog) : "";
-        !advice.empty())
-        texts.push_back(std::move(advice));
-    if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
-        return texts;
-    const auto leases = choose_lease_index(dialect, table, catalog);
-    // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
-    // range.
-    const bool reads_whole_group = table.all_groups() && !dialect.index_features().partial;
-    if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
-        texts.push_back(
-            "no index finds the running job of a FIFO group, so large groups slow claims; add: " +
-            in_flight_index_ddl(dialect, table));
-    return texts;
-}
-
-std::string key_index_advice(
-    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
-    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
-    const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
-    if (index != nullptr && skips_finished) return {};
-    return "no index finds the pending jobs of one partition key, so claims slow down as the table "
-           "grows; add: " +
-           claim_index_ddl(dialect, by_key);
-}
-
 namespace {
 
 // Whether a `where` is simple enough to be the predicate of an index, which must be immutable.
@@ -82,7 +34,8 @@ IndexParts index_on(
         if (std::ranges::count(columns, column) == 0 && order.find(column) == std::string::npos)
             columns.insert(columns.end() - (t.table.scans_groups() ? 1 : 0), column);
     };
-    if (t.has(Role::status)) columns.insert(columns.begin(), t.column(Role::status));
+    if (t.has(Role::status) && predicate != t.status_is(Status::pending))
+        columns.insert(columns.begin(), t.column(Role::status));
     if (!t.dialect.index_features().partial) {
         for (const Role marker : markers) add(t.column(marker));
         for (const auto& name : columns_fixed_by_filter(t.dialect, t.table))
@@ -96,10 +49,68 @@ IndexParts in_flight_index(const Dialect& dialect, const TableSpec& table) {
     const std::string lease = dialect.quote(table.column(Role::locked_until));
     std::string suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
     if (table.dead_head_blocks()) suffix += "_strict";
-    return index_on({dialect, table}, suffix, lease, lease + " IS NOT NULL");
+    std::string leased = lease + " IS NOT NULL";
+    if (table.keeps_locked_at())
+        leased += " AND " + dialect.quote(table.column(Role::processed_at)) + " IS NULL";
+    return index_on({dialect, table}, suffix, lease, leased);
+}
+
+// The index that finds the jobs of any one status.
+IndexParts status_index(const Dialect& dialect, const TableSpec& table) {
+    if (!needs_status_predicate(dialect, table)) return claim_index(dialect, table);
+    const TableSql t{dialect, table};
+    return index_on(t, table.ordered_by_key() ? "_key_status" : "_status", t.claim_order(), "");
 }
 
 } // namespace
+
+std::vector<std::string> index_advice(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    std::vector<std::string> texts;
+    const auto claims = choose_claim_index(dialect, table, catalog);
+    if (claims.index == nullptr)
+        texts.push_back(
+            "no index serves the claim order, so claims slow down as the backlog grows; add: " +
+            claim_index_ddl(dialect, table));
+    else if (!claims.skips_finished)
+        texts.push_back(
+            "claims scan finished rows in index \"" + claims.index->name +
+            "\" and slow down as these accumulate; add: " + claim_index_ddl(dialect, table));
+    else if (table.writes_running() && !choose_lease_index(dialect, table, catalog).skips_finished)
+        texts.push_back(
+            "no index finds the running jobs, so the search for expired leases reads the whole table; add: " +
+            dialect.index_ddl(table, status_index(dialect, table)));
+    else if (
+        table.dead_head_blocks() && table.has(Status::dead) &&
+        !choose_status_index(dialect, table, catalog).skips_finished)
+        texts.push_back(
+            "no index finds the dead jobs of a FIFO group, so claims read finished rows; add: " +
+            dialect.index_ddl(table, status_index(dialect, table)));
+    if (auto advice = table.fair() ? key_index_advice(dialect, table, catalog) : "";
+        !advice.empty())
+        texts.push_back(std::move(advice));
+    if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
+        return texts;
+    const auto leases = choose_lease_index(dialect, table, catalog);
+    // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
+    // range.
+    const bool reads_whole_group = table.all_groups() && !dialect.index_features().partial;
+    if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
+        texts.push_back(
+            "no index finds the running job of a FIFO group, so large groups slow claims; add: " +
+            in_flight_index_ddl(dialect, table));
+    return texts;
+}
+
+std::string key_index_advice(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
+    const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
+    if (index != nullptr && skips_finished) return {};
+    return "no index finds the pending jobs of one partition key, so claims slow down as the table "
+           "grows; add: " +
+           claim_index_ddl(dialect, by_key);
+}
 
 IndexParts claim_index(const Dialect& dialect, const TableSpec& table) {
     const TableSql t{dialect, table};
@@ -113,6 +124,11 @@ IndexParts claim_index(const Dialect& dialect, const TableSpec& table) {
     std::string suffix = table.ordered_by_key() || table.reads_by_key() ? "_by_key" : "_claim";
     if (table.strict_order())
         suffix += table.fifo_order() == FifoOrder::strict ? "_strict" : "_skip_dead";
+    if (table.sorts_by_priority() && table.descends(Role::priority)) suffix += "_desc";
+    if (needs_status_predicate(dialect, table)) {
+        terms.push_back(t.status_is(Status::pending));
+        suffix += "_" + std::to_string(table.values(Status::pending).size());
+    }
     return index_on(t, std::move(suffix), t.claim_order(), joined(terms, " AND "));
 }
 
@@ -133,6 +149,7 @@ std::string dead_index_ddl(const Dialect& dialect, const TableSpec& table) {
 
 std::vector<IndexParts> required_indexes(const Dialect& dialect, const TableSpec& table) {
     std::vector<IndexParts> indexes{claim_index(dialect, table)};
+    if (needs_status_predicate(dialect, table)) indexes.push_back(status_index(dialect, table));
     if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())
         indexes.push_back(in_flight_index(dialect, table));
     if (table.fair())

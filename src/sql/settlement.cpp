@@ -109,7 +109,8 @@ Sql clear_lease(const TableSql& t, const Sql& lease) {
 }
 
 Sql set_requeued(const TableSql& t) {
-    return t.table.fifo() ? clear_lease(t) : t.status_is(Status::pending);
+    return t.table.fifo() ? clear_lease(t)
+                          : t.equals(Role::status, constant(t.table.value(Status::pending)));
 }
 
 // With a status, the columns locked_at and locked_by go on recording when and where the job ran.
@@ -119,10 +120,14 @@ Sql set_finished(const TableSql& t, Status status, bool may_block) {
     const bool keeps_key = status == Status::dead && (may_block || t.table.dead_head_blocks());
     const Sql slot =
         keeps_key ? "CASE WHEN " + t.equals(Role::unique_slot, "0") + " THEN 0 END" : "NULL";
+    const auto set_now = [&](Role role) { return t.equals(role, t.time(role, Parameter::now)); };
+    const bool shares_time = status == Status::dead && t.table.dead_sets_processed_at();
     const Sql ended = separated(
-        {t.equals(marker, t.time(marker, Parameter::now)), t.equals(Role::unique_slot, slot)},
+        {set_now(marker), shares_time ? set_now(Role::processed_at) : Sql(),
+         t.equals(Role::unique_slot, slot)},
         ", ");
-    if (!t.table.has(status)) return separated({ended, clear_lease(t)}, ", ");
+    const bool keeps_lease = status == Status::done && t.table.keeps_locked_at();
+    if (!t.table.has(status)) return separated({ended, keeps_lease ? Sql() : clear_lease(t)}, ", ");
     const auto* lease = t.table.find(Role::locked_until);
     const Sql holder = lease == nullptr        ? t.set_locked_by()
                        : lease->is_lease_start ? Sql()
@@ -169,15 +174,19 @@ SettlementPlan settlement_plan(const TableSql& t) {
     const auto refund = [&](const Sql& amount) {
         return refunds ? t.equals(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
     };
+    const Sql started =
+        t.uses(ClaimStrategy::lease)
+            ? Sql()
+            : t.equals(Role::started_at, t.time(Role::started_at, Parameter::claimed_at));
     const Sql end_attempt =
-        separated({counts ? t.set_next_attempt() : clear_lease(t), set_failure(t)}, ", ");
+        separated({counts ? t.set_next_attempt() : clear_lease(t), set_failure(t), started}, ", ");
     const Sql delay = t.equals(Role::due_at, t.time(Role::due_at, Parameter::due_at));
     const Statement remove = t.statement("DELETE FROM " + t.name + where_claimed_row(t));
 
     SettlementPlan plan;
     plan.failure_limits = failure_limits(t);
     plan.ack = {
-        t.table.keeps_done_jobs() ? update_claimed_row(t, {set_finished(t, Status::done)})
+        t.table.keeps_done_jobs() ? update_claimed_row(t, {set_finished(t, Status::done), started})
                                   : remove};
     plan.retry = update_steps(t, {end_attempt});
     plan.retry_after = update_steps(t, {delay, end_attempt});
@@ -189,7 +198,7 @@ SettlementPlan settlement_plan(const TableSql& t) {
     if (t.dead_letter.empty()) {
         if (t.table.has_dead_state())
             plan.dead_letter = update_steps(
-                t, {set_finished(t, Status::dead), set_last_attempt(t), set_failure(t)});
+                t, {set_finished(t, Status::dead), set_last_attempt(t), set_failure(t), started});
     } else if (t.table.moves_dead_letters_to_queue()) {
         const auto* queue = t.table.queue_column();
         const auto column = queue != nullptr ? t.dialect.quote(*queue) : t.column(Role::queue);

@@ -23,6 +23,7 @@ enum class Parameter : std::uint8_t {
     id,                 // the job's id
     token,              // fencing token: the lease expiry that the claim stored
     stamp,              // text: the job's Output::stamp
+    claimed_at,         // when the job was claimed; not for leases
     expiry,             // the new lease expiry
     due_at,             // when the row is due again
     destination,        // the queue that a dead-letter move or redrive writes

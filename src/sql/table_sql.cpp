@@ -18,12 +18,14 @@ bool TableSql::nullable(Role role) const {
 }
 
 std::string TableSql::status_is(Status status) const {
-    return table.has(status) ? column(Role::status) + " = " + constant(table.value(status)) : "";
+    return table.has(status) ? column(Role::status) + is_one_of(table.values(status)) : "";
 }
 
 Sql TableSql::truncated(Role role, const Sql& text) const {
     const auto* found = find(role);
-    const auto length = found != nullptr ? declared_length(*found) : std::nullopt;
+    auto length = found != nullptr ? declared_length(*found) : std::nullopt;
+    if (const auto max = table.max_error_length(); max && role == Role::last_error)
+        length = std::min(*max, length.value_or(*max));
     return length ? "SUBSTR(" + text + ", 1, " + std::to_string(*length) + ")" : text;
 }
 
@@ -82,6 +84,11 @@ std::vector<TableSql::SortColumn> TableSql::sort_columns() const {
 std::string TableSql::claim_order() const {
     std::vector<std::string> names;
     for (const auto& each : sort_columns()) names.push_back(each.name);
+    return claim_order(std::move(names));
+}
+
+std::string TableSql::claim_order(std::vector<std::string> names) const {
+    if (table.sorts_by_priority() && table.descends(Role::priority)) names.front() += " DESC";
     return joined(names, ", ");
 }
 
@@ -117,8 +124,8 @@ Sql TableSql::set_locked_by() const {
 Sql TableSql::set_lease() const {
     const std::string lease = column(Role::locked_until);
     Sql taken = separated(
-        {lease + " = " + lease_time(Parameter::expiry), set_locked_by(),
-         status_is(Status::running)},
+        {lease + " = " + lease_time(Parameter::expiry), set_locked_by(), status_is(Status::running),
+         equals(Role::started_at, time(Role::started_at, Parameter::now))},
         ", ");
     if (!has(Role::attempt)) return taken;
     if (!table.has_crash_marker()) return set_next_attempt() + ", " + taken;

@@ -42,8 +42,9 @@ struct TableSql {
     [[nodiscard]] Sql equals(Role role, const Sql& value) const {
         return has(role) ? column(role) + " = " + value : Sql();
     }
+    // Only a condition if the status has several values.
     [[nodiscard]] std::string status_is(Status status) const;
-    // Truncates `text` to the length of the column with this role, if its type declares one.
+    // Truncates `text` to the length of the column with this role, if it has one.
     [[nodiscard]] Sql truncated(Role role, const Sql& text) const;
     // An expression for the queue of a row, given the name of the queue column.
     [[nodiscard]] std::string queue_name(std::string_view queue_column) const;
@@ -79,6 +80,20 @@ struct TableSql {
     // The sort columns of the claim order that the table has: priority, TableSpec::order_role(), id.
     [[nodiscard]] std::vector<SortColumn> sort_columns() const;
     [[nodiscard]] std::string claim_order() const;
+    // The same for a query in which the sort columns have these aliases.
+    [[nodiscard]] std::string claim_order(std::vector<std::string> names) const;
+    // The operator, with spaces, by which a value of this role is claimed after another.
+    [[nodiscard]] const char* follows(Role role) const {
+        return table.descends(role) ? " < " : " > ";
+    }
+    // "priority > ", or the reverse: the start of the condition that a job is less urgent.
+    [[nodiscard]] std::string priority_follows() const {
+        return column(Role::priority) + follows(Role::priority);
+    }
+    // The ORDER BY term that puts the most urgent priority first, or last if `reversed`.
+    [[nodiscard]] std::string priority_order(bool reversed = false) const {
+        return column(Role::priority) + (table.descends(Role::priority) != reversed ? " DESC" : "");
+    }
     [[nodiscard]] bool sorts_by_due_time() const { return table.order_role() == Role::due_at; }
 
     // An expression for the number of the job's next run, counted from 1.

@@ -50,6 +50,12 @@ std::string quoted(
     return enclosed(name, mark);
 }
 
+std::string is_one_of(const std::vector<Value>& values) {
+    std::vector<std::string> texts;
+    for (const auto& value : values) texts.push_back(constant(value));
+    return texts.size() == 1 ? " = " + texts.front() : " IN (" + joined(texts, ", ") + ")";
+}
+
 std::string joined(const std::vector<std::string>& parts, std::string_view between) {
     std::string result;
     for (const auto& part : parts) {

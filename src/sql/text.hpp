@@ -16,6 +16,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::string lower(std::string_view text);   // ASCII letters
 [[nodiscard]] std::string literal(std::string_view text); // 'it''s'
 [[nodiscard]] std::string constant(const Value& value);   // of text, an integer or a boolean
+[[nodiscard]] std::string is_one_of(const std::vector<Value>& values); // " = 1" or " IN (1, 2)"
 [[nodiscard]] std::string joined(const std::vector<std::string>& parts, std::string_view between);
 
 // Quotes an identifier with `mark`, as in "na""me". Throws `invalid_config` if the name is empty,

@@ -56,8 +56,11 @@ Sql has_ended(const TableSql& t, bool counts_dead = true) {
          counts_dead ? "" : t.status_is(Status::dead)},
         " OR ");
     const auto unset = [&](Role role) { return t.has(role) ? t.column(role) + " IS NULL" : ""; };
+    Sql unprocessed = unset(Role::processed_at);
+    if (!counts_dead && t.table.dead_sets_processed_at())
+        unprocessed = "(" + unprocessed + " OR " + t.status_is(Status::dead) + ")";
     const Sql open = conjunction(
-        {status.empty() ? "true" : "(" + status + ")", unset(Role::processed_at),
+        {status.empty() ? "true" : "(" + status + ")", unprocessed,
          counts_dead ? unset(Role::failed_at) : ""});
     return "((" + open + ") IS NOT TRUE)";
 }

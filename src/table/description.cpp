@@ -101,7 +101,11 @@ TableSpec::TableSpec(const Description& description)
       null_queue_(description.null_queue.view()),
       declared_lease_(description.lease),
       declares_order_(description.order_by.size > 0),
-      first_attempt_(description.first_attempt) {
+      first_attempt_(description.first_attempt),
+      largest_priority_first_(description.largest_priority_first),
+      keeps_locked_at_(description.keeps_locked_at),
+      has_finished_at_(description.has_finished_at),
+      max_error_length_(description.max_error_length) {
     for (std::size_t i = 0; i < description.count; ++i) {
         const auto& column = description.columns[i];
         columns_.push_back(
@@ -114,6 +118,9 @@ TableSpec::TableSpec(const Description& description)
         return column.role != Role::header_column;
     });
     std::ranges::transform(description.statuses, statuses_.begin(), status_value);
+    for (const auto& code : description.other_pending) {
+        if (code) other_pending_.push_back(status_value(code));
+    }
     set_lease(declared_lease_.value_or(std::chrono::seconds(30)));
 
     const std::string_view order = description.order_by.view();
@@ -126,6 +133,12 @@ TableSpec::TableSpec(const Description& description)
 
     set_lock_key(description.lock_key.view());
     set_ordering(description.order);
+}
+
+std::vector<Value> TableSpec::values(Status status) const {
+    auto all = status == Status::pending ? other_pending_ : std::vector<Value>();
+    if (has(status)) all.insert(all.begin(), value(status));
+    return all;
 }
 
 void TableSpec::set_ordering(Ordering order) noexcept {
@@ -257,10 +270,11 @@ namespace rowq {
 
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array names{
-        "id",           "queue",         "priority", "due_at",        "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",  "payload",       "status",  "locked_by",
-        "failed_at",    "last_error",    "errors",   "created_at",    "bucket",  "unique_key",
-        "unique_slot",  "kind",          "order_by", "header_column", "data"};
+        "id",           "queue",        "priority",      "due_at",      "attempt",
+        "locked_until", "processed_at", "partition_key", "headers",     "payload",
+        "status",       "locked_by",    "failed_at",     "last_error",  "errors",
+        "created_at",   "bucket",       "unique_key",    "unique_slot", "kind",
+        "started_at",   "order_by",     "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 

@@ -73,7 +73,7 @@ struct JsonColumns {
 
 [[nodiscard]] constexpr bool is_time(Role role) noexcept {
     return role == Role::due_at || role == Role::locked_until || role == Role::processed_at ||
-           role == Role::failed_at || role == Role::created_at;
+           role == Role::failed_at || role == Role::created_at || role == Role::started_at;
 }
 
 inline constexpr std::array all_statuses{
@@ -196,6 +196,21 @@ public:
     }
     [[nodiscard]] bool has(Status status) const noexcept {
         return !std::holds_alternative<Null>(value(status));
+    }
+    // All values that stand for `status`, starting with value(). Only `pending` can have several.
+    [[nodiscard]] std::vector<Value> values(Status status) const;
+    [[nodiscard]] bool has_several_pending() const noexcept { return !other_pending_.empty(); }
+    // Whether a job with the dead status has its time in Role::processed_at, as a done one has.
+    [[nodiscard]] bool dead_sets_processed_at() const noexcept {
+        return has_finished_at_ && has(Status::dead);
+    }
+    [[nodiscard]] bool keeps_locked_at() const noexcept {
+        return keeps_locked_at_ && has(Role::processed_at);
+    }
+    [[nodiscard]] std::optional<int> max_error_length() const noexcept { return max_error_length_; }
+    // Whether the claim order has the largest values of this role first.
+    [[nodiscard]] bool descends(Role role) const noexcept {
+        return role == Role::priority && largest_priority_first_;
     }
     // Whether claims write the running status. Without a lease, nothing could undo it after a crash.
     [[nodiscard]] bool writes_running() const noexcept {
@@ -367,6 +382,11 @@ private:
     Role order_role_ = Role::id;
     bool declares_order_ = false;
     int first_attempt_ = 1;
+    bool largest_priority_first_ = false;
+    bool keeps_locked_at_ = false;
+    bool has_finished_at_ = false;
+    std::optional<int> max_error_length_;
+    std::vector<Value> other_pending_;
     std::set<int> attempt_limits_;
     std::vector<std::string> kinds_;
     std::optional<Id> only_job_;

@@ -1,4 +1,5 @@
 // The life of jobs in five common kinds of table, each described by `rowq adopt`.
+#include "cli/answers.hpp"
 #include "cli/program_fixture.hpp"
 
 #include <nlohmann/json.hpp>
@@ -16,6 +17,7 @@ struct ExistingTable {
     std::string is_running = "1 = 1";
     std::string dead_rows;    // FROM and WHERE
     std::string is_done = {}; // empty: finished rows are deleted
+    Answers answers = {};     // where the likely ones do not apply
 };
 
 class ExistingTables : public CliTest {
@@ -42,14 +44,18 @@ protected:
     }
 
     // Follows the advice of `rowq adopt`, and returns the description.
-    std::string adopt(const std::string& columns) {
+    std::string adopt(const std::string& columns, const Answers& answers = {}) {
         session().run("CREATE TABLE tasks (" + columns + ")");
         const auto adopted = run("rowq adopt tasks --json");
         EXPECT_EQ(adopted.status, 0) << adopted.err;
         const auto proposal = nlohmann::json::parse(adopted.out);
-        for (const auto& index : proposal.at("indexes")) session().run(index);
-        std::string toml = proposal.at("toml");
+        std::string toml = answered(proposal.at("toml"), answers);
         std::ofstream(folder / "rowq.toml") << toml;
+        std::istringstream warnings(succeed("work --dry-run").err);
+        for (std::string line; std::getline(warnings, line);) {
+            if (const auto at = line.find("CREATE INDEX"); at != std::string::npos)
+                session().run(line.substr(at));
+        }
         EXPECT_EQ(toml.find("PROBLEM"), std::string::npos) << toml;
         return toml;
     }
@@ -63,7 +69,7 @@ protected:
     }
 
     void expect_whole_life(const ExistingTable& t) {
-        const bool leased = adopt(t.columns).find("\nlocked_at") != std::string::npos;
+        const bool leased = adopt(t.columns, t.answers).find("\nlocked_at") != std::string::npos;
         const std::string worker = std::string("work --poll-interval 20ms --max-attempts 2 ") +
                                    (leased ? "--lease 1s " : "") +
                                    (t.dead_letter.empty() ? "" : "--dead-letter " + t.dead_letter);
@@ -121,12 +127,28 @@ private:
 };
 ROWQ_CASES(ExistingTables, cases_of(ClaimStrategy::lease));
 
+Answers status_with_lease() {
+    return {
+        {"status",
+         "status = { column = 'status', pending = 'pending', running = 'processing', done = 'done', dead = 'failed' }"},
+        {"claimed_at", "locked_at = 'claimed_at'"},
+        {"worker_id", "locked_by = 'worker_id'"}};
+}
+
+// An empty table does not show the unit of a 64-bit integer.
+std::pair<const std::string, std::string> in_epoch_seconds(
+    const std::string& role, const std::string& column) {
+    return {column, role + " = { column = '" + column + "', format = 'epoch_seconds' }"};
+}
+
 TEST_P(ExistingTables, integer_status_without_a_lease) {
     expect_whole_life(
         {.columns = serial() + "status smallint NOT NULL DEFAULT 0, payload text",
          .is_new = "status = 0",
          .dead_rows = "tasks WHERE status = 3",
-         .is_done = "status = 2"});
+         .is_done = "status = 2",
+         .answers = {
+             {"status", "status = { column = 'status', pending = 0, done = 2, dead = 3 }"}}});
 }
 
 TEST_P(ExistingTables, enum_status_with_a_start_time) {
@@ -135,11 +157,12 @@ TEST_P(ExistingTables, enum_status_with_a_start_time) {
     expect_whole_life(
         {.columns = serial() + "status " +
                     by_server("state", "TEXT", "enum('pending', 'processing', 'done', 'failed')") +
-                    " NOT NULL, payload text, worker_id varchar(64), started_at " + seconds(),
-         .is_new = "status = 'pending' AND started_at IS NULL AND worker_id IS NULL",
+                    " NOT NULL, payload text, worker_id varchar(64), claimed_at " + seconds(),
+         .is_new = "status = 'pending' AND claimed_at IS NULL AND worker_id IS NULL",
          .is_running = "status = 'processing' AND worker_id IS NOT NULL",
          .dead_rows = "tasks WHERE status = 'failed'",
-         .is_done = "status = 'done' AND started_at IS NOT NULL AND worker_id IS NOT NULL"});
+         .is_done = "status = 'done' AND claimed_at IS NOT NULL AND worker_id IS NOT NULL",
+         .answers = status_with_lease()});
 }
 
 TEST_P(ExistingTables, laravel) {
@@ -154,7 +177,11 @@ TEST_P(ExistingTables, laravel) {
          .is_new =
              "attempts = 0 AND reserved_at IS NULL AND available_at - created_at BETWEEN 0 AND 600",
          .is_running = "attempts = 1 AND reserved_at >= created_at",
-         .dead_rows = "tasks WHERE queue = 'failed' AND attempts = 2"});
+         .dead_rows = "tasks WHERE queue = 'failed' AND attempts = 2",
+         .answers = {
+             in_epoch_seconds("locked_at", "reserved_at"),
+             in_epoch_seconds("due_at", "available_at"),
+             in_epoch_seconds("created_at", "created_at")}});
 }
 
 TEST_P(ExistingTables, symfony_messenger) {
@@ -168,7 +195,8 @@ TEST_P(ExistingTables, symfony_messenger) {
          .redrive_options = "--dead-letter failed --to default",
          .is_new = "queue_name = 'default' AND delivered_at IS NULL",
          .is_running = "delivered_at IS NOT NULL",
-         .dead_rows = "tasks WHERE queue_name = 'failed' AND delivered_at IS NULL"});
+         .dead_rows = "tasks WHERE queue_name = 'failed' AND delivered_at IS NULL",
+         .answers = {{"delivered_at", "locked_at = 'delivered_at'"}}});
 }
 
 TEST_P(ExistingTables, delayed_job) {
@@ -182,7 +210,8 @@ TEST_P(ExistingTables, delayed_job) {
          .is_new = "attempts = 0 AND run_at IS NOT NULL AND failed_at IS NULL",
          .is_running = "locked_at IS NOT NULL AND locked_by IS NOT NULL",
          .dead_rows =
-             "tasks WHERE failed_at IS NOT NULL AND attempts = 2 AND locked_by IS NULL AND last_error LIKE '%oops%'"});
+             "tasks WHERE failed_at IS NOT NULL AND attempts = 2 AND locked_by IS NULL AND last_error LIKE '%oops%'",
+         .answers = {{"handler", "payload = 'handler'"}, {"priority", "priority = 'priority'"}}});
 }
 
 TEST_P(ExistingTables, outbox_ordered_by_a_sequence) {
@@ -196,18 +225,18 @@ TEST_P(ExistingTables, outbox_with_binary_ids_ordered_by_time) {
         by_server("timestamptz", "TEXT", "datetime(6)") + " NOT NULL");
 }
 
-TEST_P(ExistingTables, adopt_reads_check_constraints_and_marks_its_guesses) {
+TEST_P(ExistingTables, adopt_reads_check_constraints) {
     const auto toml = adopt(
         serial("job_no") +
-        "state varchar(9) NOT NULL CHECK (state IN ('NEW', 'SENT', 'HELD')), run_at_ms bigint, note text");
+            "state varchar(9) NOT NULL CHECK (state IN ('NEW', 'SENT', 'HELD')), run_at_ms bigint, note text",
+        {in_epoch_seconds("due_at", "run_at_ms")});
     for (const char* part :
-         {"id = \"job_no\"", R"({ column = "state", pending = "NEW", done = "SENT" })", "# GUESS",
-          "HELD", "\"epoch_milliseconds\"", "without a role: note"})
+         {"id = \"job_no\"", R"({ column = "state", pending = "NEW", done = "SENT" })", "HELD"})
         EXPECT_NE(toml.find(part), std::string::npos) << part << '\n' << toml;
     const auto cpp = run("rowq adopt tasks --cpp").out;
     for (const char* part :
-         {R"(.status("state", {.pending = "NEW", .done = "SENT"});)",
-          R"(.due_at(rowq::epoch_milliseconds("run_at_ms")))", "indexes are sufficient"})
+         {R"(.status("state", {.pending = "NEW", .done = "SENT"}))",
+          R"(.due_at(rowq::?("run_at_ms")))"})
         EXPECT_NE(cpp.find(part), std::string::npos) << part << '\n' << cpp;
     EXPECT_NE(run("rowq adopt nope").err.find("there is no table nope"), std::string::npos);
     EXPECT_NE(run("rowq --table tasks stats").err.find("pass --config with"), std::string::npos);
@@ -238,7 +267,9 @@ TEST_P(ExistingTables, pushed_uuids_keep_their_order_within_a_second) {
 }
 
 TEST_P(ExistingTables, settings_that_would_repeat_or_strand_jobs_are_refused) {
-    adopt(serial() + "status varchar(10), payload text, worker_id text, started_at " + seconds());
+    adopt(
+        serial() + "status varchar(10), payload text, worker_id text, claimed_at " + seconds(),
+        status_with_lease());
     const std::string worker = "rowq --config rowq.toml --table tasks work --drain --exec true";
     EXPECT_NE(run(worker + " --lease 1s").err.find("may take over"), std::string::npos);
     succeed("register");
@@ -249,7 +280,8 @@ TEST_P(ExistingTables, settings_that_would_repeat_or_strand_jobs_are_refused) {
 
 TEST_P(ExistingTables, failure_runs_the_custom_retry_and_is_recorded) {
     adopt(
-        serial() + "payload text, n int DEFAULT 0, last_error text, failed_at int, locked_at int");
+        serial() + "payload text, n int DEFAULT 0, last_error text, failed_at int, locked_at int",
+        {in_epoch_seconds("failed_at", "failed_at"), in_epoch_seconds("locked_at", "locked_at")});
     succeed("push a");
     std::ofstream(folder / "rowq.toml", std::ios::app)
         << "\n[[subscription]]\ntable = 'tasks'\nexec = 'false'\nmax_attempts = 2\n"

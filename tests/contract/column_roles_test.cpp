@@ -1,6 +1,10 @@
 // The roles that describe existing tables: status, filters, order, lease starts and epoch times.
+#include "db/database.hpp"
+#include "sql/recommended_indexes.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
+
+#include <rowq/admin.hpp>
 
 #include <unistd.h>
 
@@ -57,6 +61,103 @@ protected:
     [[nodiscard]] static long long epoch_now() { return Clock().now().time_since_epoch() / 1s; }
 };
 ROWQ_EVERY_CASE(ColumnRoles);
+
+// Has enough jobs for claims to resume from their cursor, and for lists to have several pages.
+class ReversedPriority : public ColumnRoles {
+protected:
+    void expect_order(Table<void> description, const std::string& constraint, bool indexed) {
+        create_tasks(
+            "queue varchar(9) NOT NULL DEFAULT 'q', status varchar(9), due int NOT NULL, priority int" +
+            constraint);
+        description = description.priority("priority", largest_first)
+                          .due_at(epoch_seconds("due"))
+                          .status("status", {.pending = {"new", "retry"}, .done = "done"});
+        const detail::TableSpec spec(detail::Access::description(description));
+        const auto& dialect =
+            detail::sql::dialect_for(detail::db::open_database(database().url(), {})->kind());
+        for (const auto& ddl : detail::sql::required_indexes_ddl(dialect, spec)) {
+            if (indexed) session().run(ddl);
+        }
+        std::string rows = "('parked', 'held', 1600000000, 9), ('late', 'new', 2140000000, 9)";
+        Texts expected(90);
+        for (std::size_t i = 0; i < expected.size(); ++i) {
+            expected[(2 - i % 3) * 30 + i / 3] = std::to_string(i);
+            rows += ", ('" + std::to_string(i) + (i % 2 == 0 ? "', 'new'" : "', 'retry'") +
+                    ", 1600000000, " + std::to_string(i % 3) + " - 1)";
+        }
+        session().run("INSERT INTO tasks (payload, status, due, priority) VALUES " + rows);
+
+        Texts ran;
+        Broker worker = broker();
+        const Admin admin(worker, description);
+        EXPECT_EQ(admin.stats().queues.at(0).due.value, 90);
+        std::multiset<Id> listed;
+        JobQuery query{.filter = {.state = JobState::due}, .limit = 7};
+        do {
+            const auto page = admin.list(query);
+            for (const auto& job : page.jobs) listed.insert(job.id);
+            query.cursor = page.next_cursor;
+        } while (!query.cursor.empty() && listed.size() <= expected.size());
+        EXPECT_EQ(listed.size(), expected.size());
+        EXPECT_EQ(std::set(listed.begin(), listed.end()).size(), expected.size());
+
+        worker
+            .subscribe(
+                description, "q", [&](const std::string& payload) { ran.push_back(payload); })
+            .max_in_flight(lease() ? 4 : 1)
+            .poll_interval(often);
+        worker.start();
+        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 90)) << recorder->troubles();
+        worker.stop();
+        EXPECT_EQ(ran, expected);
+    }
+};
+ROWQ_EVERY_CASE(ReversedPriority);
+
+TEST_P(ReversedPriority, with_the_recommended_indexes) {
+    expect_order(tasks().queue("queue"), " NOT NULL", true);
+}
+TEST_P(ReversedPriority, without_an_index) {
+    expect_order(tasks().queue("queue"), " NOT NULL", false);
+}
+TEST_P(ReversedPriority, in_a_nullable_column) { expect_order(tasks().queue("queue"), "", true); }
+TEST_P(ReversedPriority, one_job_of_the_queue_at_a_time) {
+    expect_order(
+        advisory() ? plain_tasks().queue("queue").lock_key("{queue}")
+                   : tasks().queue("queue").order(Ordering::queue_relaxed),
+        " NOT NULL", true);
+}
+
+TEST_P(ColumnRoles, done_and_dead_jobs_record_their_start_and_end) {
+    create_tasks("status varchar(10), began bigint, ended bigint, error text");
+    session().run(
+        "INSERT INTO tasks (payload, status) VALUES ('good', 'pending'), ('bad', 'pending')");
+    const auto description = tasks()
+                                 .status("status", statuses)
+                                 .started_at(epoch_milliseconds("began"))
+                                 .finished_at(epoch_milliseconds("ended"))
+                                 .last_error("error", 3);
+    Broker worker = broker();
+    worker
+        .subscribe(
+            description,
+            [](const std::string& payload) {
+                if (payload == "bad") throw std::runtime_error("too long");
+            })
+        .max_attempts(1)
+        .drain();
+    worker.run();
+    EXPECT_EQ(
+        values("CASE WHEN ended - began BETWEEN 0 AND 600000 THEN status END"),
+        (Texts{"done", "failed"}));
+    EXPECT_EQ(values("error"), (Texts{"NULL", "too"}));
+
+    Broker inspector = broker();
+    const Admin admin(inspector, description);
+    EXPECT_EQ(admin.purge(1h, {.state = JobState::dead}), 0);
+    session().run("UPDATE tasks SET ended = 1600000000000");
+    EXPECT_EQ(admin.purge(1h, {.state = JobState::dead}), 1);
+}
 
 TEST_P(ColumnRoles, only_pending_jobs_that_pass_the_filter_run_and_all_rows_are_kept) {
     if (postgres())
@@ -125,6 +226,30 @@ TEST_P(ColumnRoles, attempts_from_zero_allow_exactly_max_attempts_runs) {
 
 class LeaseRoles : public ColumnRoles {};
 ROWQ_CASES(LeaseRoles, cases_of(ClaimStrategy::lease));
+
+TEST_P(LeaseRoles, renewals_leave_started_at_alone_and_an_ack_can_keep_locked_at) {
+    create_tasks("began bigint, reserved bigint, ended bigint");
+    session().run("INSERT INTO tasks (payload) VALUES ('a')");
+    Texts began;
+    Broker worker = broker();
+    const auto handler = [&](const std::string&) {
+        began = values("began");
+        const auto first = values("reserved");
+        EXPECT_TRUE(eventually([&] { return values("reserved") != first; }));
+    };
+    worker
+        .subscribe(
+            plain_tasks()
+                .locked_at(epoch_milliseconds("reserved"), 1s, keep_after_ack)
+                .started_at(epoch_milliseconds("began"))
+                .processed_at(epoch_milliseconds("ended")),
+            handler)
+        .drain();
+    worker.run();
+    EXPECT_EQ(values("began"), began);
+    EXPECT_EQ(
+        session().number("SELECT count(*) FROM tasks WHERE reserved > began AND ended > began"), 1);
+}
 
 TEST_P(LeaseRoles, running_job_is_recovered_only_after_its_lease_has_expired) {
     create_tasks("status int, reserved_at int");

@@ -1,6 +1,6 @@
 // A statement for one job never changes another row: not one that shares the job's id, and not one
 // that got the id after the job was deleted.
-#include "admin/table_survey.hpp"
+#include "adopt/table_survey.hpp"
 #include "db/database.hpp"
 #include "support/matrix.hpp"
 
@@ -41,7 +41,7 @@ protected:
     }
     [[nodiscard]] std::string adopted_id() {
         const auto connected = detail::db::open_database(database().url(), {});
-        return detail::admin::TableSurvey(*connected, "jobs").id().name;
+        return detail::adopt::TableSurvey(*connected, "jobs").id().name;
     }
 };
 ROWQ_EVERY_CASE(SharedIds);

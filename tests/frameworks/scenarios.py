@@ -139,6 +139,8 @@ class SharedTable(Fixture):
 class Laravel(SharedTable):
     script, table = "laravel.php", "jobs"
     payload, reserved, lease = "payload", "reserved_at", 90
+    roles = {"attempts": "attempt", "available_at": "due_at", "created_at": "created_at"}
+    settings = 'order_by = "id"'
     attempt_after_takeover = 2
 
     def stored_time(self, epoch):
@@ -148,6 +150,8 @@ class Laravel(SharedTable):
 class Symfony(SharedTable):
     script, table = "symfony.php", "messenger_messages"
     payload, reserved, lease = "body", "delivered_at", 3600
+    roles = {}
+    settings = '''where = "delivered_at IS NULL OR delivered_at < '9999-01-01'"'''
     attempt_after_takeover = 1
 
     def runs(self):
@@ -161,6 +165,8 @@ class Symfony(SharedTable):
 class DelayedJob(SharedTable):
     script, table = "delayed_job.rb", "delayed_jobs"
     payload, reserved, lease = "handler", "locked_at", 4 * 3600
+    roles = {"run_at": "due_at", **{name: name for name in ("priority", "failed_at", "locked_by")}}
+    settings = ""
     attempt_after_takeover = 1  # Delayed Job counts an attempt only when it fails
 
     def test_a_null_queue_is_the_default_queue(self):

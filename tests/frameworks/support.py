@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import select
 import shlex
 import subprocess
@@ -74,8 +75,18 @@ class Fixture(unittest.TestCase):
         cls.application.call("migrate")
         config = cls.folder / "rowq.toml"
         cls.command = [cls.cli, "--db", url]
-        config.write_text(cls.rowq("adopt", cls.table))
+        config.write_text(cls.answered(cls.rowq("adopt", cls.table)))
         cls.command += ["--config", config, "--table", cls.table]
+
+    @classmethod
+    def answered(cls, description):
+        """Uncomments the first answer that gives a column its role in `roles`."""
+        roles = {cls.payload: "payload", cls.reserved: "locked_at", **cls.roles}
+        for column, role in roles.items():
+            description = re.sub(rf'(?m)^# ({role} = .*"{column}")', r"\1", description, count=1)
+        description = description.replace("lease = ?", f'lease = "{cls.lease}s"')
+        description = description.replace("format = ?", 'format = "epoch_seconds"')
+        return re.sub(r"(?m)^question\..*", "", description) + "\n" + cls.settings
 
     @classmethod
     def start_script(cls, name, connection):

@@ -37,6 +37,7 @@ struct Content {
     std::vector<Value> row;
     // With row_json, a hash of the columns that stay the same from one attempt to the next.
     std::optional<std::size_t> row_json_hash = {};
+    std::chrono::steady_clock::time_point claimed_at = {};
 };
 
 class ROWQ_API DeliveryState {

@@ -55,6 +55,8 @@ struct StatusCode {
     std::int64_t number = 0;
 };
 
+inline constexpr std::size_t max_pending_values = 6;
+
 struct Description {
     static constexpr std::size_t max_columns = 48;
 
@@ -70,6 +72,11 @@ struct Description {
     std::optional<Isolation> isolation = {};
     std::optional<IdFormat> id_format = {};
     bool row_json = false;
+    std::array<std::optional<StatusCode>, max_pending_values - 1> other_pending{};
+    bool largest_priority_first = false;
+    bool keeps_locked_at = false;
+    bool has_finished_at = false; // Role::processed_at is declared as finished_at
+    std::optional<int> max_error_length = {};
     std::array<Column, max_columns> columns{};
     std::size_t count = 0;
 };

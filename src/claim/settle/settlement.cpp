@@ -51,6 +51,9 @@ SettlementCalls settlement_calls(
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.stamp = content.stamp;
+    if (queue.table.has(Role::started_at))
+        inputs.claimed_at = inputs.now - std::chrono::ceil<Timestamp::duration>(
+                                             std::chrono::steady_clock::now() - content.claimed_at);
     inputs.bucket = content.bucket;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();

@@ -108,7 +108,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
         locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " + search +
                                ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id +
                                " = " + order.back() + " WHERE " + recheck + " ORDER BY " +
-                               joined(order, ", ") + " LIMIT " + Parameter::limit + skip_locked);
+                               t.claim_order(order) + " LIMIT " + Parameter::limit + skip_locked);
 }
 
 // Empty if claims cannot start after a cursor. Compares column by column, because MySQL and MariaDB
@@ -119,7 +119,7 @@ Sql is_after_cursor(const TableSql& t) {
     Sql after;
     for (auto order = t.sort_columns(); !order.empty(); order.pop_back()) {
         const auto& [role, name, cursor] = order.back();
-        const Sql greater = name + " > " + cursor;
+        const Sql greater = name + t.follows(role) + cursor;
         after = role == Role::id
                     ? greater
                     : "(" + greater + " OR " + name + " = " + cursor + " AND " + after + ")";

@@ -48,13 +48,23 @@ Sql with_priorities(const TableSql& t) {
     const std::string priority = t.column(Role::priority);
     const auto first = [&](const Sql& condition) {
         return " FROM " + t.name + where({condition, in_queue(t), is_pending(t)}) + " ORDER BY " +
-               priority + " LIMIT 1)";
+               t.priority_order() + " LIMIT 1)";
     };
     return "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " + priority +
            ", 1" + first("") + " UNION ALL SELECT (SELECT " + priority +
-           first(priority + " > rowq_priority") +
+           first(t.priority_follows() + "rowq_priority") +
            ", rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL" +
            " AND rowq_number < " + max_priorities + ") ";
+}
+
+// Limits `ranges` to the cursor's priority, and adds one for the less urgent priorities.
+std::vector<DueRange> within_and_after_priority(const TableSql& t, std::vector<DueRange> ranges) {
+    if (!t.has(Role::priority)) return ranges;
+    for (auto& range : ranges)
+        range.condition =
+            t.equals(Role::priority, Parameter::cursor_priority) + " AND " + range.condition;
+    ranges.push_back({t.priority_follows() + Parameter::cursor_priority});
+    return ranges;
 }
 
 // A NULL due_at sorts last but never compares as greater, so such rows need their own ranges:
@@ -69,16 +79,10 @@ std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
                       Parameter::cursor_order + ", " + Parameter::cursor_id + ")";
     const Sql among_nulls = t.id + " > CASE WHEN " + time + " IS NULL THEN " +
                             cast(Parameter::cursor_id, Role::id) + " END";
-    std::vector<DueRange> ranges{
-        {later, DueTime::past},
-        {among_nulls, DueTime::null},
-        {time + " IS NOT NULL", DueTime::null}};
-    if (!t.has(Role::priority)) return ranges;
-    const std::string priority = t.column(Role::priority);
-    for (auto& range : ranges)
-        range.condition = priority + " = " + Parameter::cursor_priority + " AND " + range.condition;
-    ranges.push_back({priority + " > " + Parameter::cursor_priority});
-    return ranges;
+    return within_and_after_priority(
+        t, {{later, DueTime::past},
+            {among_nulls, DueTime::null},
+            {time + " IS NOT NULL", DueTime::null}});
 }
 
 // Looks up the chosen ids one by one. GROUP BY merges different spellings of an id, and IS TRUE
@@ -116,8 +120,8 @@ Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
     std::vector<DueRange> ranges{{priority + " = rowq_priority", DueTime::past}};
     if (nullable) ranges.push_back({priority + " = rowq_priority", DueTime::null});
     const Sql rest =
-        priority +
-        " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " + max_priorities + ")";
+        t.priority_follows() +
+        "(SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " + max_priorities + ")";
     return with_priorities(t) +
            "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (" +
            select_due_ranges(t, columns, locking, ranges) +
@@ -128,10 +132,17 @@ Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
 Sql due_rows_after(const TableSql& t, const Sql& columns, const Sql& locking) {
     if (t.sorts_by_due_time() && t.nullable(Role::due_at))
         return select_due_ranges(t, columns, locking, ranges_after_nullable_cursor(t));
-    std::vector<Sql> cursor;
-    for (const auto& column : t.sort_columns()) cursor.emplace_back(column.cursor);
-    const Sql after = "(" + t.claim_order() + ") > (" + separated(cursor, ", ") + ")";
-    return select_due_ranges(t, columns, locking, {{after}});
+    // A row comparison has one direction, so it cannot include a descending priority.
+    std::vector<Sql> names, cursor;
+    for (const auto& column : t.sort_columns()) {
+        if (t.table.descends(column.role)) continue;
+        names.emplace_back(column.name);
+        cursor.emplace_back(column.cursor);
+    }
+    std::vector<DueRange> ranges{
+        {"(" + separated(names, ", ") + ") > (" + separated(cursor, ", ") + ")"}};
+    if (t.table.descends(Role::priority)) ranges = within_and_after_priority(t, std::move(ranges));
+    return select_due_ranges(t, columns, locking, ranges);
 }
 
 // A FIFO group's lock is a transaction-level advisory lock on a hash of the
@@ -223,6 +234,7 @@ SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {
 struct Aliased {
     std::string definitions;
     std::string names;
+    std::vector<std::string> each_name;
 };
 
 template <class Column>
@@ -232,7 +244,7 @@ Aliased aliased(const std::vector<Column>& columns, std::string Column::*express
         names.push_back(letter + std::to_string(names.size()));
         definitions.push_back(column.*expression + " AS " + names.back());
     }
-    return {joined(definitions, ", "), joined(names, ", ")};
+    return {joined(definitions, ", "), joined(names, ", "), names};
 }
 
 // Saves the selected row's ctid in a transaction-local setting, for postgres_saved_ctid.
@@ -318,7 +330,7 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
                 {t.in_bucket, t.id + postgres_is_listed,
                  postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
-            " FROM rowq_taken ORDER BY " + order.names,
+            " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
         outputs(columns));
 }
 

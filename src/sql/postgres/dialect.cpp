@@ -56,7 +56,8 @@ std::vector<std::string> privileges_on_queue(
     };
     for (const Role role :
          {Role::due_at, Role::attempt, Role::locked_until, Role::processed_at, Role::status,
-          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::unique_slot})
+          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::unique_slot,
+          Role::started_at})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
     if (!updates) needed.add("UPDATE"); // required to lock rows

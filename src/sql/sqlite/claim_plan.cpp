@@ -27,6 +27,16 @@ ResultColumns candidate_columns(const TableSql& t) {
 // -9e999 replaces a NULL cursor value: like NULL, it sorts before values of every type.
 Sql after_nullable(Parameter cursor) { return " > COALESCE(" + cursor + ", -9e999)"; }
 
+// In descending order NULL comes last. If the column cannot be NULL, a NULL cursor is the start,
+// for which a blob stands: it sorts above all numbers and texts.
+Sql after_priority(const TableSql& t) {
+    const std::string priority = t.column(Role::priority);
+    constexpr auto cursor = Parameter::cursor_priority;
+    if (!t.table.descends(Role::priority)) return priority + after_nullable(cursor);
+    if (!t.nullable(Role::priority)) return priority + " < COALESCE(" + cursor + ", x'ff')";
+    return "COALESCE(" + priority + ", -9e999) < " + cursor;
+}
+
 // Selects an index range: the rows that match the cursor in the first `equal` sort columns and, if
 // `after`, exceed it in the next.
 Sql select_range(const TableSql& t, std::size_t equal, bool after, DueTime time) {
@@ -35,8 +45,11 @@ Sql select_range(const TableSql& t, std::size_t equal, bool after, DueTime time)
     for (std::size_t i = 0; i < equal; ++i)
         range.push_back(order[i].name + " IS " + order[i].cursor);
     const auto& [role, name, cursor] = order[equal];
-    const bool not_null = role == Role::id || (role != Role::priority && !t.nullable(role));
-    if (after) range.push_back(name + (not_null ? " > " + cursor : after_nullable(cursor)));
+    const bool not_null = role == Role::id || !t.nullable(role);
+    if (after && role == Role::priority)
+        range.push_back(after_priority(t));
+    else if (after)
+        range.push_back(name + (not_null ? " > " + cursor : after_nullable(cursor)));
     return "SELECT " + expressions(candidate_columns(t)) + " FROM " + t.name +
            where({conjunction(range), in_queue(t), is_claimable(t, time, t.valid_id)}) +
            " ORDER BY " + t.claim_order() + " LIMIT " + Parameter::limit;
@@ -85,10 +98,10 @@ CandidateScan candidates(const TableSql& t) {
     CandidateScan scan{union_of(t, from_head), union_of(t, after_cursor)};
     if (fixed == 0) return scan;
     const std::string priority = t.column(Role::priority);
-    const Sql later =
-        where({priority + after_nullable(Parameter::cursor_priority), in_queue(t), is_pending(t)});
+    const Sql later = where({after_priority(t), in_queue(t), is_pending(t)});
     scan.next_priority = t.select(
-        {{priority, Output::priority}}, t.name + later + " ORDER BY " + priority + " LIMIT 1");
+        {{priority, Output::priority}},
+        t.name + later + " ORDER BY " + t.priority_order() + " LIMIT 1");
     return scan;
 }
 

@@ -1,0 +1,498 @@
+#include "adopt/infer_roles.hpp"
+
+#include "adopt/infer_status.hpp"
+#include "claim/open_queue.hpp"
+#include "sql/buckets.hpp"
+#include "sql/column_types.hpp"
+#include "sql/table_survey.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+
+namespace rowq::detail::adopt {
+
+namespace {
+
+using Evidence = const ColumnEvidence&;
+
+Setting role_for(const char* key, Evidence column) {
+    Setting setting{key, column.name};
+    const Words may_be_generated{"priority", "headers", "created_at", "partition_key"};
+    setting.generated = column.default_value && std::ranges::count(may_be_generated, key) > 0;
+    if (column.shape != Shape::time || column.format == "timestamp") return setting;
+    return setting.with(
+        "format", column.format.empty() ? SettingValue() : SettingValue(column.format));
+}
+
+Setting attempt_role(Evidence column) {
+    const auto setting = role_for("attempt", column);
+    return column.initial == "1" ? setting : setting.with("from", 0);
+}
+
+Setting error_role(Evidence column) {
+    const auto setting = role_for("last_error", column);
+    return column.max_length ? setting.with("max_length", *column.max_length) : setting;
+}
+
+bool is_plain_time(Evidence c) {
+    return c.shape == Shape::time && !c.format.empty() && !c.has_marker;
+}
+bool is_past_event(Evidence c) { return is_plain_time(c) && c.starts_null() && !c.has_future; }
+bool is_free_text(Evidence c) { return c.shape == Shape::label && sql::is_text(c); }
+bool can_hold_payload(Evidence c) {
+    return c.shape == Shape::document || (c.shape == Shape::label && c.allowed.empty());
+}
+bool has_content(Evidence c) {
+    return std::ranges::any_of(c.values, [](const auto& value) {
+        return !value.empty() && value != "{}" && value != "[]" && value != "null";
+    });
+}
+bool hints_at_owner(Evidence c) {
+    return c.hints({"lock", "worker", "owner", "claim", "reserv", "pick", "lease"});
+}
+
+// Whether the evidence rules out that the column holds jobs back.
+bool is_only_data(Evidence c) {
+    if (c.in_predicate) return false;
+    if (c.shape == Shape::document || c.shape == Shape::array) return !hints_at_owner(c);
+    if (c.shape == Shape::time)
+        return c.hints({"updated", "modified"}) && !c.has_future && !c.has_marker && !c.indexed;
+    if (sql::is_sequence(c) || (c.unique && !c.nullable)) return true;
+    // A queue or a state repeats, and an owner is missing from waiting jobs.
+    constexpr std::size_t min_rows = 5;
+    return is_free_text(c) && c.allowed.empty() && !c.initial && !c.indexed && !hints_at_owner(c) &&
+           c.cells.size() >= min_rows && c.values.size() == c.cells.size() &&
+           !c.values.contains("");
+}
+
+class RoleInference {
+public:
+    explicit RoleInference(const TableSurvey& survey) : survey_(survey) {
+        for (const auto& column : survey.columns()) {
+            if (column.name != survey.id().name) open_.push_back(&column);
+        }
+    }
+
+    Proposal run() {
+        settle_id();
+        if (is_own_table()) settle_own_columns();
+        settle_status();
+        settle_times();
+        settle_counters();
+        settle_labels();
+        settle_payload();
+        settle_order();
+        ask_about_other_columns();
+        if (!is_own_table()) ask_about_table();
+        return std::move(proposal_);
+    }
+
+private:
+    using Test = std::function<bool(Evidence)>;
+    using Columns = std::vector<const ColumnEvidence*>;
+
+    [[nodiscard]] Columns candidates(const Test& fits) const {
+        Columns found = open_;
+        std::erase_if(found, [&](const auto* c) { return c->computed || !fits(*c); });
+        return found;
+    }
+    [[nodiscard]] const Setting* settled(std::string_view key) const {
+        return find_role(proposal_.settings, key);
+    }
+    [[nodiscard]] bool has_status(const char* state) const {
+        return status_ != nullptr && settled("status")->value.contains(state);
+    }
+
+    // Gives the role to the only column that `fits`, if there is exactly one, and returns it.
+    const ColumnEvidence* settle(
+        const char* key, const Test& fits, const std::function<Setting(Evidence)>& make = {}) {
+        const auto found = candidates(fits);
+        if (found.size() != 1 || settled(key) != nullptr) return nullptr;
+        proposal_.settings.push_back(make ? make(*found.front()) : role_for(key, *found.front()));
+        std::erase(open_, found.front());
+        return found.front();
+    }
+
+    // Whether the column is set in a sampled row that has this state of the settled status.
+    [[nodiscard]] bool is_set_when(Evidence column, const char* state) const {
+        if (!has_status(state)) return false;
+        const auto& wanted = settled("status")->value.at(state);
+        for (std::size_t row = 0; row < column.cells.size(); ++row) {
+            const auto cell = status_->cells[row].value_or("");
+            const bool matches =
+                wanted.is_boolean() ? wanted == (cell == "true" || cell == "1") : wanted == cell;
+            if (matches && column.cells[row]) return true;
+        }
+        return false;
+    }
+
+    void settle_id() {
+        const auto& id = survey_.id();
+        Setting setting{.key = "id", .value = id.name, .generated = true};
+        if (sql::holds_bytes(id))
+            setting = setting.with("format", "binary_uuid");
+        else if (
+            sql::lower(id.type) == "uuid" ||
+            (is_text(id) && !id.default_value && declared_length(id).value_or(36) >= 36))
+            setting = setting.with("format", "uuid");
+        proposal_.settings.push_back(std::move(setting));
+    }
+
+    // rowq knows what the columns of `rowq init` mean.
+    [[nodiscard]] bool is_own_table() const {
+        const auto& catalog = survey_.catalog();
+        return claim::is_standard_table(catalog) &&
+               std::ranges::all_of(
+                   Words{"queue", "priority", "attempt", "headers", "payload"},
+                   [&](auto name) { return catalog.find(name) != nullptr; });
+    }
+
+    void settle_own_columns() {
+        const auto own = [&](const char* key, const char* name) {
+            settle(
+                key, [&](Evidence c) { return c.name == name; },
+                [&](Evidence c) {
+                    auto setting = role_for(key, c);
+                    setting.value = name;
+                    return setting;
+                });
+        };
+        own("due_at", "retry_after");
+        for (const char* role :
+             {"queue", "kind", "priority", "attempt", "headers", "payload", "created_at",
+              "locked_until", "processed_at", "failed_at", "errors", "partition_key"})
+            own(role, role);
+        if (sql::is_bucket_column(survey_.catalog().find("bucket"))) own("bucket", "bucket");
+    }
+
+    void settle_status() {
+        const auto found = candidates(looks_like_status);
+        for (const auto* column : found) {
+            auto [setting, doubt] = infer_status(*column, survey_.wider_sample(*column));
+            std::erase(open_, column);
+            if (found.size() == 1 && doubt.empty()) {
+                status_ = column;
+                proposal_.settings.push_back(std::move(setting));
+                return;
+            }
+            ask(column->name,
+                fmt::format(
+                    "Which values of {} mean pending, running, done and dead?", column->name),
+                fmt::format(
+                    "{} {} Rows with other values never run. Without a status or processed_at, every row runs and is then DELETED.",
+                    column->summary(), doubt));
+            offer(std::move(setting), true);
+        }
+    }
+
+    void settle_times() {
+        // NULL may mean "at once" or "never", so the column must always be set.
+        settle("due_at", [](Evidence c) {
+            return is_plain_time(c) && c.nulls == 0 && (!c.starts_null() || c.has_future) &&
+                   c.is_named(
+                       {"dueat", "runat", "runafter", "availableat", "scheduledat", "retryafter",
+                        "nextattemptat", "notbefore"});
+        });
+        created_ = settle("created_at", [](Evidence c) {
+            return is_plain_time(c) && !c.has_future && c.nulls == 0 &&
+                   (c.hints({"created"}) ||
+                    (!c.starts_null() && c.hints({"inserted", "enqueued", "pushed", "occurred"})));
+        });
+        settle("locked_until", [](Evidence c) {
+            return is_plain_time(c) && c.starts_null() && c.hints({"lock", "lease"}) &&
+                   c.hints({"until", "expir"});
+        });
+        settle("started_at", [&](Evidence c) {
+            return is_past_event(c) && has_status("running") && c.is_named({"startedat"});
+        });
+        if (!proposal_.questions.empty())
+            return; // the meaning of an end time depends on the status
+        const auto is_end = [&](Evidence c) {
+            return is_past_event(c) && !is_set_when(c, "pending") &&
+                   (c.nulls > 0 || c.cells.empty() || c.in_predicate || status_ != nullptr) &&
+                   c.is_named(
+                       {"processedat", "completedat", "finishedat", "doneat", "publishedat",
+                        "sentat"});
+        };
+        settle("finished_at", [&](Evidence c) { return is_end(c) && is_set_when(c, "dead"); });
+        settle("processed_at", [&](Evidence c) {
+            return is_end(c) && !(has_status("dead") && (c.in_check || c.hints({"finish"})));
+        });
+    }
+
+    void settle_counters() {
+        // An ascending index proves nothing: many are declared without a thought for the direction.
+        settle(
+            "priority",
+            [](Evidence c) {
+                return c.shape == Shape::integer && c.descends && c.is_named({"priority"});
+            },
+            [](Evidence c) { return role_for("priority", c).with("largest_first", true); });
+        // Without a dead status, a high count may be all that marks a job as dead.
+        settle(
+            "attempt",
+            [&](Evidence c) {
+                const auto first = c.initial.value_or(c.values.contains("0") ? "0" : "");
+                return c.shape == Shape::integer && (first == "0" || first == "1") &&
+                       !c.in_predicate &&
+                       (has_status("dead") || c.values.size() == c.values.count(first)) &&
+                       c.is_named({"attempt", "attempts", "attemptcount", "tries", "retrycount"});
+            },
+            attempt_role);
+        if (survey_.catalog().find("unique_slot") != nullptr &&
+            settle("unique_key", [](Evidence c) { return c.name == "unique_key"; }) != nullptr)
+            std::erase_if(open_, [](const auto* c) { return c->name == "unique_slot"; });
+    }
+
+    void settle_labels() {
+        if (const auto* queue = settle(
+                "queue",
+                [](Evidence c) {
+                    return is_free_text(c) && c.is_named({"queue", "queuename"});
+                });
+            queue != nullptr && queue->nullable)
+            proposal_.settings.push_back({"null_queue", "default"});
+        settle("kind", [](Evidence c) {
+            return c.shape == Shape::label &&
+                   c.is_named({"kind", "jobclass", "jobtype", "classname", "taskname", "tasktype"});
+        });
+        settle("headers", [](Evidence c) {
+            return can_hold_payload(c) && !sql::holds_bytes(c) && c.is_named({"headers"});
+        });
+        // Unless another column says so, an owner may be what holds a job, and an error what ends it.
+        settle("locked_by", [&](Evidence c) {
+            return is_free_text(c) && c.starts_null() && c.is_named({"lockedby", "workerid"}) &&
+                   (settled("locked_until") != nullptr ||
+                    (has_status("running") && !is_set_when(c, "pending")));
+        });
+        settle(
+            "last_error",
+            [&](Evidence c) {
+                return is_free_text(c) && !c.in_predicate &&
+                       (c.is_named({"lasterror", "lasterrormessage"}) ||
+                        (has_status("dead") && c.is_named({"error", "errormessage"})));
+            },
+            error_role);
+
+        // The events of an outbox name their subject, and all are delivered.
+        const auto* subject = settle("partition_key", [](Evidence c) {
+            return c.is_named({"aggregateid"}) && (is_text(c) || is_integer(c) || has_uuid_type(c));
+        });
+        if (subject == nullptr) return;
+        std::vector headers{subject->name};
+        for (const auto* column : candidates([](Evidence c) {
+                 return c.is_named({"aggregatetype", "type", "eventtype"});
+             })) {
+            headers.push_back(column->name);
+            std::erase(open_, column);
+        }
+        proposal_.settings.push_back({"header_columns", headers});
+    }
+
+    void settle_payload() {
+        const auto is_usual = [](Evidence c) {
+            return c.is_named({"payload", "body", "message", "args", "arguments", "data", "job"});
+        };
+        const auto rivals = candidates([&](Evidence c) {
+            return c.shape == Shape::document ||
+                   (can_hold_payload(c) && (is_usual(c) || c.hints({"args", "param"})));
+        });
+        settle("payload", [&](Evidence c) {
+            if (!can_hold_payload(c) || !is_usual(c)) return false;
+            const bool others_filled = std::ranges::any_of(
+                rivals, [&](const auto* other) { return other != &c && has_content(*other); });
+            if (c.is_named({"payload"})) return has_content(c) || !others_filled;
+            return has_content(c) ? !others_filled : rivals.size() == 1 && c.cells.empty();
+        });
+        if (settled("payload") != nullptr || rivals.empty()) return;
+        std::string evidence;
+        for (const auto* c : rivals) evidence += c->summary() + " ";
+        ask("payload", "Which column do handlers receive?",
+            evidence + "Without one, a command receives the whole row as JSON.");
+        for (const auto* c : rivals) {
+            offer(
+                role_for("payload", *c), (has_content(*c) || c->cells.empty()) &&
+                                             (is_usual(*c) || c->hints({"args", "param"})));
+            if (c->shape == Shape::label) std::erase(open_, c);
+        }
+    }
+
+    // Integer ids and due times already give jobs an order.
+    void settle_order() {
+        if (is_integer(survey_.id()) || settled("due_at") != nullptr) return;
+        if (settle("order_by", sql::is_sequence) == nullptr && created_ != nullptr)
+            proposal_.settings.push_back({"order_by", created_->name});
+    }
+
+    void ask(std::string subject, std::string text, std::string evidence) {
+        while (std::ranges::count(proposal_.questions, subject, &Question::subject) > 0)
+            subject += '_';
+        proposal_.questions.push_back({std::move(subject), std::move(text), std::move(evidence)});
+    }
+    void ask_about(Evidence c, const char* text, const std::string& advice = "") {
+        ask(c.name, fmt::format(fmt::runtime(text), c.name), c.summary() + " " + advice);
+    }
+
+    // Adds an answer to the last question, unless its role is taken. The likely answers of all
+    // questions fit together.
+    void offer(Setting answer, bool likely = false) {
+        if (settled(answer.key) != nullptr) return;
+        auto& question = proposal_.questions.back();
+        likely =
+            likely && !question.first_is_likely && (answer.key == "where" || !expects(answer.key));
+        question.answers.insert(
+            likely ? question.answers.begin() : question.answers.end(), std::move(answer));
+        question.first_is_likely |= likely;
+    }
+    [[nodiscard]] bool expects(std::string_view key) const {
+        return find_role(likely_settings(proposal_), key) != nullptr;
+    }
+    [[nodiscard]] sql::FilterTemplates filters(Evidence c) const {
+        return {survey_.kind(), c.name};
+    }
+
+    void ask_about_other_columns() {
+        std::vector<std::string> data;
+        // Times come first, because the likely role of an owner depends on the lease.
+        std::ranges::stable_sort(open_, {}, &ColumnEvidence::shape);
+        for (const auto* c : open_) {
+            if (is_only_data(*c))
+                data.push_back(c->name);
+            else if (c->shape == Shape::time && !c->computed)
+                ask_about_time(*c);
+            else if (c->shape == Shape::integer && !c->computed)
+                ask_about_integer(*c);
+            else
+                ask_about_value(*c);
+        }
+        if (!data.empty())
+            proposal_.notes.push_back(fmt::format(
+                "Columns without a role: {}. Handlers see them with --row-json, and rowq push fills them with --column COLUMN=VALUE.",
+                fmt::join(data, ", ")));
+    }
+
+    void ask_about_time(Evidence c) {
+        std::string advice;
+        if (c.format.empty())
+            advice =
+                is_integer(c)
+                    ? "Its unit is unclear: rowq knows \"epoch_seconds\" and \"epoch_milliseconds\". "
+                    : "rowq can only compare text in the form YYYY-MM-DD HH:MM:SS. ";
+        if (c.has_marker)
+            advice += "Some values are markers, which a role would take for real times. ";
+        if (c.starts_null())
+            advice += "As locked_at, it needs the lease length of the table's other consumers.";
+        ask_about(c, "Does the time in {} delay, hold or finish a job?", advice);
+
+        const bool past = !c.has_future && !c.has_marker;
+        if (c.starts_null()) {
+            const bool with_status = expects("status");
+            const bool ends = past && c.hints({"finish", "final", "complet", "done", "processed"});
+            offer(role_for("locked_until", c), hints_at_owner(c) && c.hints({"until", "expir"}));
+            auto lease = role_for("locked_at", c).with("lease", nullptr);
+            if (!with_status && expects("processed_at")) lease = lease.with("keep_after_ack", true);
+            offer(lease, hints_at_owner(c));
+            offer(
+                role_for("started_at", c),
+                past && with_status && c.hints({"started", "attempted"}));
+            if (with_status) offer(role_for("finished_at", c), ends && c.hints({"fin"}));
+            offer(role_for("processed_at", c), ends);
+            offer(
+                role_for("failed_at", c),
+                past && !c.hints({"last"}) && c.hints({"fail", "dead", "discard", "expired"}));
+            offer(
+                {"where", filters(c).is_null()},
+                past && !with_status && c.hints({"cancel", "delet"}));
+        }
+        const bool delays = !c.hints({"expir", "until", "last", "creat"}) &&
+                            (c.has_future || (c.indexed && !c.nullable) ||
+                             c.hints({"run", "sched", "avail", "after"}));
+        offer(role_for("due_at", c), delays && !c.has_marker);
+        if (past && c.nulls == 0) offer(role_for("created_at", c), c.hints({"creat"}));
+        if (!c.has_marker || is_integer(c)) return;
+        offer({"where", filters(c).is_past_or_marker()});
+        offer({"where", filters(c).is_not_marker()});
+    }
+
+    void ask_about_integer(Evidence c) {
+        if (c.hints({"prio"}) && settled("priority") == nullptr) {
+            ask_about(c, "Do smaller or larger values of {} run first?");
+            offer(role_for("priority", c), c.indexed && !c.descends);
+            offer(role_for("priority", c).with("largest_first", true), c.descends);
+            return;
+        }
+        const bool is_limit = c.hints({"max", "limit", "left", "remain"});
+        const bool counts = c.hints({"attempt", "tries", "retr", "count", "fail"});
+        ask_about(
+            c, "Does the number in {} count attempts, or decide whether a job may run?",
+            counts ? "A count alone keeps no job from running: if it should, add a where." : "");
+        offer(attempt_role(c), counts && !is_limit);
+        offer(role_for("priority", c));
+        const auto likely = likely_settings(proposal_);
+        if (const auto* attempt = find_role(likely, "attempt"); attempt != nullptr && is_limit)
+            offer(
+                {"where", filters(c).exceeds(attempt->column())},
+                counts && c.hints({"max", "limit"}));
+        if (created_ != nullptr && created_->format == "epoch_seconds" && !counts)
+            offer({"where", filters(c).has_elapsed_since(created_->name)}, c.hints({"delay"}));
+        offer_owner(c);
+    }
+
+    void ask_about_value(Evidence c) {
+        ask_about(c, "Does the value of {} decide whether a job may run, or who runs it?");
+        if (c.shape == Shape::flag) {
+            offer({"where", filters(c).equals(false)});
+            offer({"where", filters(c).equals(true)});
+            if (!c.computed) offer(infer_status(c).setting);
+        } else if (c.shape == Shape::label && !c.computed) {
+            if (is_text(c)) offer(role_for("queue", c), c.hints({"queue", "channel"}));
+            offer(
+                role_for("kind", c),
+                !c.nullable && c.hints({"class", "task", "type", "worker", "method"}));
+            if (is_text(c)) offer(error_role(c), c.hints({"error"}));
+            if (is_text(c) && !expects("payload")) offer(role_for("payload", c));
+            if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
+            if (c.values.size() < c.cells.size() - c.nulls)
+                offer({"where", filters(c).equals(c.initial.value_or(*c.values.begin()))});
+        }
+        offer_owner(c);
+    }
+
+    void offer_owner(Evidence c) {
+        if (!c.starts_null()) return;
+        const bool leased = expects("locked_at");
+        if (!c.computed && (is_text(c) || is_integer(c)))
+            offer(role_for("locked_by", c), hints_at_owner(c) && leased);
+        offer(
+            {"where", filters(c).is_null()}, (hints_at_owner(c) && !leased) || c.hints({"queue"}));
+    }
+
+    void ask_about_table() {
+        // A table that schedules or retries its rows, and cannot mark them as done, must delete them.
+        const bool holds_work = settled("due_at") != nullptr || settled("attempt") != nullptr ||
+                                settled("locked_until") != nullptr;
+        if (!expects("status") && settled("processed_at") == nullptr &&
+            !(holds_work && proposal_.questions.empty()))
+            ask("ack", "May rowq run every row as a job, and DELETE it afterwards?",
+                "No column is known to mark finished jobs. If one does, describe it as status or processed_at.");
+        if (const auto tables = survey_.referring_tables(); !tables.empty())
+            ask("references", "Is the whole state of a job in this table?",
+                fmt::format(
+                    "These tables refer to it: {}. rowq neither reads nor updates them, so it would run a job that they hold back.",
+                    fmt::join(tables, ", ")));
+    }
+
+    const TableSurvey& survey_;
+    Proposal proposal_{survey_.name()};
+    Columns open_;                           // those that have neither a role nor a question yet
+    const ColumnEvidence* status_ = nullptr; // if it is settled
+    const ColumnEvidence* created_ = nullptr;
+};
+
+} // namespace
+
+Proposal infer_roles(const TableSurvey& survey) { return RoleInference(survey).run(); }
+
+} // namespace rowq::detail::adopt

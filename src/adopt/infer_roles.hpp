@@ -1,0 +1,17 @@
+// Turns the evidence about a table into settings and open questions.
+//
+// A column's type, nullability, default and values limit the roles that it can have. It gets one
+// of them only if its name has no second reading, no other column competes, and no row
+// contradicts it. Any other column is a question, unless the evidence shows that it is only data.
+// A name that nobody foresaw therefore costs a question, and never a job.
+#pragma once
+
+#include "adopt/proposal.hpp"
+#include "adopt/table_survey.hpp"
+
+namespace rowq::detail::adopt {
+
+// Returns a proposal without indexes and preview.
+[[nodiscard]] Proposal infer_roles(const TableSurvey& survey);
+
+} // namespace rowq::detail::adopt

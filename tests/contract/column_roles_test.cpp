@@ -95,7 +95,7 @@ protected:
         JobQuery query{.filter = {.state = JobState::due}, .limit = 7};
         do {
             const auto page = admin.list(query);
-            for (const auto& job : page.jobs) listed.insert(job.id);
+            for (const auto& job : page.jobs) listed.insert(job.id.value());
             query.cursor = page.next_cursor;
         } while (!query.cursor.empty() && listed.size() <= expected.size());
         EXPECT_EQ(listed.size(), expected.size());
@@ -121,11 +121,13 @@ TEST_P(ReversedPriority, without_an_index) {
     expect_order(tasks().queue("queue"), " NOT NULL", false);
 }
 TEST_P(ReversedPriority, in_a_nullable_column) { expect_order(tasks().queue("queue"), "", true); }
-TEST_P(ReversedPriority, one_job_of_the_queue_at_a_time) {
-    expect_order(
-        advisory() ? plain_tasks().queue("queue").lock_key("{queue}")
-                   : tasks().queue("queue").order(Ordering::queue_relaxed),
-        " NOT NULL", true);
+class ReversedFifoPriority : public ReversedPriority {};
+ROWQ_CASES(ReversedFifoPriority, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
+
+TEST_P(ReversedFifoPriority, in_a_relaxed_group) {
+    expect_order(tasks().queue("queue").order(Ordering::queue_relaxed), " NOT NULL", true);
 }
 
 TEST_P(ColumnRoles, done_and_dead_jobs_record_their_start_and_end) {

@@ -304,7 +304,8 @@ private:
             const bool others_filled = std::ranges::any_of(
                 rivals, [&](const auto* other) { return other != &c && has_content(*other); });
             if (c.is_named({"payload"})) return has_content(c) || !others_filled;
-            return has_content(c) ? !others_filled : rivals.size() == 1 && c.cells.empty();
+            return has_content(c) ? !others_filled && c.nulls == 0
+                                  : rivals.size() == 1 && c.cells.empty();
         });
         if (settled("payload") != nullptr || rivals.empty()) return;
         std::string evidence;
@@ -424,7 +425,7 @@ private:
             return;
         }
         const bool is_limit = c.hints({"max", "limit", "left", "remain"});
-        const bool counts = c.hints({"attempt", "tries", "retr", "count", "fail"});
+        const bool counts = c.hints({"attempt", "tries", "retr", "error", "fail"});
         ask_about(
             c, "Does the number in {} count attempts, or decide whether a job may run?",
             counts ? "A count alone keeps no job from running: if it should, add a where." : "");
@@ -434,14 +435,17 @@ private:
         if (const auto* attempt = find_role(likely, "attempt"); attempt != nullptr && is_limit)
             offer(
                 {"where", filters(c).exceeds(attempt->column())},
-                counts && c.hints({"max", "limit"}));
+                c.hints({"attempt"}) && c.hints({"max", "limit"}));
         if (created_ != nullptr && created_->format == "epoch_seconds" && !counts)
             offer({"where", filters(c).has_elapsed_since(created_->name)}, c.hints({"delay"}));
         offer_owner(c);
     }
 
     void ask_about_value(Evidence c) {
-        ask_about(c, "Does the value of {} decide whether a job may run, or who runs it?");
+        ask_about(
+            c, "Does the value of {} decide whether a job may run, or who runs it?",
+            c.shape == Shape::other ? "If it does, add a where: no such role takes this type."
+                                    : "");
         if (c.shape == Shape::flag) {
             offer({"where", filters(c).equals(false)});
             offer({"where", filters(c).equals(true)});
@@ -451,7 +455,8 @@ private:
             offer(
                 role_for("kind", c),
                 !c.nullable && c.hints({"class", "task", "type", "worker", "method"}));
-            if (is_text(c)) offer(error_role(c), c.hints({"error"}));
+            if (is_text(c) && (c.nullable || c.values.contains("")))
+                offer(error_role(c), c.hints({"error"}));
             if (is_text(c) && !expects("payload")) offer(role_for("payload", c));
             if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
             if (c.values.size() < c.cells.size() - c.nulls)

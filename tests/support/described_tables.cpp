@@ -197,6 +197,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "id",
         "token",
         "stamp",
+        "claimed_at",
         "expiry",
         "due_at",
         "destination",

@@ -227,6 +227,7 @@ void TableSurvey::read_definitions() {
     const auto checks = preflight::check_constraints(database_, described());
     for (const auto& defined : catalog_.columns) {
         auto& column = columns_.emplace_back(ColumnEvidence{defined});
+        if (!sql::is_filled_by_database(column)) column.default_value.reset(); // "default null"
         column.initial = constant_default(column);
         column.allowed = sql::enum_labels(column);
         if (column.allowed.empty()) column.allowed = sql::values_allowed_by(checks, column.name);

@@ -90,7 +90,7 @@ ROWQ_CASES(Adopt, cases_of(ClaimStrategy::lease));
 
 TEST_P(Adopt, plain_table_needs_no_answers) {
     sql("CREATE TABLE t (id {key}, status varchar(10) NOT NULL DEFAULT 'new' CHECK (status IN ('new', 'running', 'done', 'failed')),"
-        " payload text, run_at {time} NOT NULL, attempts int DEFAULT 0, started_at {time}, completed_at {time}, updated_at {time}, error text CHECK (length(error) < 10))");
+        " payload text, run_at {time} NOT NULL, attempts int DEFAULT 0, started_at {time}, completed_at {time} default null, updated_at {time}, error text CHECK (length(error) < 10))");
     EXPECT_EQ(questions(), Subjects{});
     sql("INSERT INTO t (status, payload, run_at) VALUES ('new', '1', {past}), ('new', '2', {future}), ('running', '3', {past}), ('done', '4', {past}), ('failed', '5', {past}), ('new', '0', {past})");
     EXPECT_EQ(questions(), Subjects{});

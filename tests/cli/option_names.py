@@ -23,7 +23,7 @@ NAMES = {
             queue row_json secret_file table""",
         "c++": """clock dialect max_workers middleware observer on_decode_error on_failure password
             use_control_tables""",
-        "cli": "check config id json lock_key nowait quiet verbose version",
+        "cli": "check config dry_run id json lock_key nowait quiet verbose version",
         "toml": """backlog_refresh cwd db_env defaults env limit retry_statuses route schedule
             secret_env subscription worker_pool""",
     },
@@ -46,10 +46,11 @@ NAMES = {
     },
     "table": {
         "c++ toml": """attempt bucket created_at due_at errors failed_at header_columns headers
+            finished_at started_at
             isolation kind last_error lock_key locked_at locked_by locked_until null_queue order
             order_by partition_key payload priority processed_at queue status unique_key where""",
         "c++": "row_json",
-        "toml": "id name",
+        "toml": "id name question",
     },
 }
 

@@ -56,6 +56,16 @@ std::string folded_name(std::string_view text) {
     return folded;
 }
 
+// Drops each %XX, as folded_name() drops the punctuation that it usually stands for.
+std::string without_escapes(std::string_view text) {
+    std::string rest;
+    for (auto at = text.find('%'); at != text.npos; at = text.find('%')) {
+        rest += text.substr(0, at);
+        text.remove_prefix(std::min(at + 3, text.size()));
+    }
+    return rest += text;
+}
+
 bool has_only(std::string_view text, std::string_view punctuation) {
     return std::ranges::all_of(text, [&](char c) {
         return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
@@ -93,8 +103,13 @@ public:
         if ((value.is_array() || value.contains("value") || value.contains("Value")) &&
             std::any_of(value.begin(), value.end(), is_label))
             return hide(value);
+        // As in {"columns": ["id", "password"], "rows": [[1, "x"]]}.
+        const bool has_heading = std::any_of(value.begin(), value.end(), [&](const json& one) {
+            return one.is_array() && std::any_of(one.begin(), one.end(), is_label);
+        });
         for (auto member = value.begin(); member != value.end(); ++member) {
-            if (value.is_object() && mentions_field(member.key()))
+            if ((value.is_object() && mentions_field(member.key())) ||
+                (has_heading && member->is_array()))
                 hide(*member);
             else
                 hide_fields(*member);
@@ -112,7 +127,7 @@ public:
     }
 
 private:
-    static constexpr std::size_t min_copy_bytes = 4;      // shorter values occur by chance
+    static constexpr std::size_t min_copy_bytes = 3;      // shorter values occur by chance
     static constexpr std::size_t max_hidden_values = 200; // with more, all text counts as a copy
 
     static std::string text_of(const json& value) {
@@ -128,7 +143,8 @@ private:
         return mentions(text, fields_);
     }
     [[nodiscard]] bool quotes_hidden(const std::string& text) const {
-        return hidden_.size() > max_hidden_values || mentions(text, hidden_);
+        return hidden_.size() > max_hidden_values || mentions(text, hidden_) ||
+               mentions(without_escapes(text), hidden_);
     }
 
     // A string may be a document of its own: JSON, a query string, a serialized object or Base64.
@@ -140,7 +156,13 @@ private:
 
     void hide(json& value) {
         if (value.is_structured()) {
-            for (auto& member : value) hide(member);
+            for (auto member = value.begin(); member != value.end(); ++member) {
+                hide(*member);
+                if (!value.is_object()) continue;
+                // A key that is more than a word may itself be a value.
+                json key = member.key();
+                if (member.key().find_first_of("0123456789@. ") != std::string::npos) hide(key);
+            }
         } else if (auto text = folded_name(text_of(value)); text.size() >= min_copy_bytes) {
             hidden_.insert(std::move(text));
         }

@@ -119,7 +119,8 @@ private:
                 group.queues.push_back(queue);
 
             auto time = parse_timestamp(as_text(row[failure_time]).value_or(""));
-            if (!time) time = view.t.table.time(Role::failed_at).decode(row[failure_failed_at]);
+            const Role ended = view.t.has(Role::failed_at) ? Role::failed_at : Role::processed_at;
+            if (!time) time = view.t.table.time(ended).decode(row[failure_failed_at]);
             if (time && (!group.first_seen || time < group.first_seen)) group.first_seen = time;
             if (group.example && time <= group.last_seen) continue;
             group.last_seen = std::max(group.last_seen, time);

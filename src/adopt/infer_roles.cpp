@@ -190,7 +190,7 @@ private:
     void settle_times() {
         // NULL may mean "at once" or "never", so the column must always be set.
         settle("due_at", [](Evidence c) {
-            return is_plain_time(c) && c.nulls == 0 && (!c.starts_null() || c.has_future) &&
+            return is_plain_time(c) && c.nulls == 0 && (!c.nullable || c.has_future) &&
                    c.is_named(
                        {"dueat", "runat", "runafter", "availableat", "scheduledat", "retryafter",
                         "nextattemptat", "notbefore"});
@@ -234,7 +234,8 @@ private:
         settle(
             "attempt",
             [&](Evidence c) {
-                const auto first = c.initial.value_or(c.values.contains("0") ? "0" : "");
+                const auto first =
+                    c.initial.value_or(c.values == std::set<std::string>{"0"} ? "0" : "");
                 return c.shape == Shape::integer && (first == "0" || first == "1") &&
                        !c.in_predicate &&
                        (has_status("dead") || c.values.size() == c.values.count(first)) &&
@@ -432,7 +433,9 @@ private:
         offer(attempt_role(c), counts && !is_limit);
         offer(role_for("priority", c));
         const auto likely = likely_settings(proposal_);
-        if (const auto* attempt = find_role(likely, "attempt"); attempt != nullptr && is_limit)
+        if (const auto* attempt = find_role(likely, "attempt");
+            attempt != nullptr && is_limit &&
+            !(expects("status") && (expects("locked_at") || expects("locked_until"))))
             offer(
                 {"where", filters(c).exceeds(attempt->column())},
                 c.hints({"attempt"}) && c.hints({"max", "limit"}));
@@ -474,14 +477,39 @@ private:
             {"where", filters(c).is_null()}, (hints_at_owner(c) && !leased) || c.hints({"queue"}));
     }
 
+    void ask_about_time_zone() {
+        for (const auto& c : survey_.columns()) {
+            const bool has_zone =
+                survey_.kind() == db::Kind::postgres
+                    ? c.type.ends_with("with time zone")
+                    : c.type.starts_with("timestamp") && survey_.kind() != db::Kind::sqlite;
+            if (c.shape != Shape::time || is_integer(c) || has_zone) continue;
+            const auto initial = sql::lower(c.default_value.value_or(""));
+            const auto has = [&](const char* part) { return initial.find(part) != initial.npos; };
+            if (has("utc")) continue;
+            const auto zone = has("zone") || has("localtime") ? initial : survey_.local_time_zone();
+            if (zone.empty()) continue;
+            return ask(
+                "time_zone", fmt::format("Does {} hold UTC?", c.name),
+                fmt::format(
+                    "Its type has no time zone, and the database uses {}. rowq reads it as UTC, so local times would make jobs run hours early or late: convert the table and its writers first.",
+                    zone));
+        }
+    }
+
     void ask_about_table() {
         // A table that schedules or retries its rows, and cannot mark them as done, must delete them.
         const bool holds_work = settled("due_at") != nullptr || settled("attempt") != nullptr ||
                                 settled("locked_until") != nullptr;
         if (!expects("status") && settled("processed_at") == nullptr &&
-            !(holds_work && proposal_.questions.empty()))
+            !(holds_work && proposal_.questions.empty() &&
+              candidates(&ColumnEvidence::starts_null).empty()))
             ask("ack", "May rowq run every row as a job, and DELETE it afterwards?",
                 "No column is known to mark finished jobs. If one does, describe it as status or processed_at.");
+        if (status_ != nullptr && !has_status("running") && settled("locked_until") != nullptr)
+            ask("running", "Do other programs mark a running job with a status of its own?",
+                "No such value was seen, so rowq would only write the lease. If there is one, add it to the status as running.");
+        ask_about_time_zone();
         if (const auto tables = survey_.referring_tables(); !tables.empty())
             ask("references", "Is the whole state of a job in this table?",
                 fmt::format(

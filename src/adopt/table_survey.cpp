@@ -215,6 +215,15 @@ std::vector<std::string> TableSurvey::wider_sample(const sql::CatalogColumn& col
     return preflight::sample_values(database_, described(), column.name, 10'000);
 }
 
+std::string TableSurvey::local_time_zone() const {
+    const auto found = query::fetch(database_, sql::select_default_time_zones(kind()), {});
+    for (const auto& value : found.values) {
+        auto zone = as_text(value).value_or("");
+        if (!zone.ends_with("UTC") && !zone.ends_with("GMT") && zone != "+00:00") return zone;
+    }
+    return "";
+}
+
 std::vector<std::string> TableSurvey::referring_tables() const {
     const auto found =
         query::fetch(database_, sql::select_referring_tables(kind(), described()), {});

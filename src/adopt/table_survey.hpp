@@ -65,6 +65,8 @@ public:
     [[nodiscard]] std::vector<std::string> wider_sample(const sql::CatalogColumn& column) const;
     // The other tables with a foreign key to this one.
     [[nodiscard]] std::vector<std::string> referring_tables() const;
+    // A default time zone of the server that is not UTC, or "".
+    [[nodiscard]] std::string local_time_zone() const;
 
 private:
     [[nodiscard]] TableSpec described() const;

@@ -316,7 +316,7 @@ private:
         if (ends_with_any(before, {"\":", "':", "="})) return follows_message_key();
         if (ends_with_any(before, {"Error(", "Exception("})) return true;
         if (before.ends_with(',') && follows_code_) return true; // (1062, "Duplicate entry")
-        return ends_with_any(before, {"module named", "NameError: name"}) ||
+        return ends_with_any(before, {"module named", "NameError: name", "KeyError:"}) ||
                is_any(
                    previous_, {"attribute", "method", "function", "property", "reading", "module",
                                "constraint", "invoke", "relation", "table", "column"});
@@ -366,6 +366,9 @@ private:
     [[nodiscard]] bool is_value(Text before, Text word) const {
         if (is_type_name(word) || before.ends_with("invoke \"")) return false;
         if (std::ranges::any_of(word, is_digit) || word.find_first_of("@/\\.%") != nowhere)
+            return true;
+        const Text suffix = after(word, "_"); // as in the ids of many APIs: cus_QxLmPzRt
+        if (suffix.size() >= 8 && is_lower(word[0]) && std::ranges::any_of(suffix, is_upper))
             return true;
         const bool is_hex = word.size() >= 6 && word.find_first_not_of("abcdefABCDEF-") == nowhere;
         const bool has_port =

@@ -60,15 +60,19 @@ control::Counters Reporter::take_counters() const {
     return std::exchange(counters_, {});
 }
 
+// The longest run is halved each day, so that one outlier does not hide hung handlers for ever.
 void Reporter::note_outcome(Outcome outcome, const Job& job) const {
+    using std::chrono::days, std::chrono::floor;
     const std::lock_guard lock(mutex_);
-    if (is_retry(outcome) || outcome == dead_letter()) {
+    if (is_retry(outcome) || outcome == dead_letter() || job.decision().failure) {
         ++outcomes_.failures;
         outcomes_.failed_job = job.id();
         outcomes_.failed_at = as_wall_time(Job::Time::clock::now());
-    } else if (job.ran()) {
-        const auto run = std::chrono::floor<std::chrono::milliseconds>(job.run_time());
-        outcomes_ = {as_wall_time(job.started_at() + run), std::max(outcomes_.longest_run, run)};
+    } else if (job.ran() && (outcome.kind() != Outcome::Kind::snooze || outcomes_.failures == 0)) {
+        const auto run = floor<std::chrono::milliseconds>(job.run_time());
+        const auto now = as_wall_time(job.started_at() + run);
+        if (outcomes_.succeeded_at < floor<days>(now)) outcomes_.longest_run /= 2;
+        outcomes_ = {now, std::max(outcomes_.longest_run, run)};
     }
 }
 

@@ -115,8 +115,9 @@ std::vector<PushResult> UniquePush::execute() {
             if (transaction_.is_callers || !lost_race(error)) throw;
         }
     }
-    *table_.had_duplicates = std::ranges::any_of(
-        entries_, [](const auto& one) { return one.second.outcome == PushOutcome::duplicate; });
+    if (keeps_ && keys_.size() > 1)
+        *table_.had_duplicates = std::ranges::any_of(
+            entries_, [](const auto& one) { return one.second.outcome == PushOutcome::duplicate; });
     std::vector<PushResult> results;
     for (const auto& key : keys_) {
         const Entry& entry = entries_.at(key);

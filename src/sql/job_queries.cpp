@@ -25,7 +25,7 @@ Sql select_failure_columns(const TableSql& t, const Sql& condition) {
         t.has(Role::kind) ? "SUBSTR(" + kind_of_job(t) + ", 1, 255)" : "''",
         queue_of_job(t) + " AS rowq_queue",
         t.has(Role::errors) ? t.dialect.last_failure(t.column(Role::errors), "time") : "NULL",
-        column_or_null(t, Role::failed_at)};
+        column_or_null(t, t.has(Role::failed_at) ? Role::failed_at : Role::processed_at)};
     return "SELECT " + separated(columns, ", ");
 }
 

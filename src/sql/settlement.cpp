@@ -60,6 +60,12 @@ SettlementPlan::FailureLimits failure_limits(const TableSql& t) {
         // tinytext holds 255 bytes. Outside UTF-8, even an ASCII character may take four.
         if (column->type == "tinytext")
             limits.last_error_bytes = column->max_character_bytes > 1 ? 255 : 63;
+        // SQL would keep the start of a long error, which may not name its cause.
+        for (const auto length : {declared_length(*column), t.table.max_error_length()}) {
+            if (length && role == Role::last_error)
+                limits.last_error_bytes =
+                    std::min(limits.last_error_bytes, static_cast<std::size_t>(*length));
+        }
     }
     if (const auto* attempt = t.find(Role::attempt)) limits.attempt = max_counter(*attempt);
     return limits;

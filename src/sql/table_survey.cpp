@@ -139,6 +139,17 @@ std::string with_named_parameters(const Dialect& dialect, const Statement& state
     return text;
 }
 
+// rowq's sessions override PostgreSQL's TimeZone, but initdb gives log_timezone the same value.
+Statement select_default_time_zones(db::Kind kind) {
+    if (kind == db::Kind::sqlite) return {"SELECT 'UTC'"};
+    if (kind != db::Kind::postgres)
+        return {"SELECT IF(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone)"};
+    return {
+        "SELECT current_setting('log_timezone') UNION SELECT substr(one, 10)"
+        " FROM pg_db_role_setting, unnest(setconfig) one WHERE one ILIKE 'timezone=%' AND setdatabase"
+        " IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))"};
+}
+
 Statement select_referring_tables(db::Kind kind, const TableSpec& table) {
     const std::string relation = literal(table.relation());
     if (kind == db::Kind::postgres)

@@ -32,6 +32,9 @@ enum class TableEnd : std::uint8_t { first, last };
 // Selects the other tables that have a foreign key to this one.
 [[nodiscard]] Statement select_referring_tables(db::Kind kind, const TableSpec& table);
 
+// Selects the time zones that other programs' sessions may have by default.
+[[nodiscard]] Statement select_default_time_zones(db::Kind kind);
+
 // Conditions that `rowq adopt` offers as a `where`.
 struct FilterTemplates {
     db::Kind kind;

@@ -200,6 +200,18 @@ ROWQ_CASES(AdoptOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
+TEST_P(AdoptOnPostgres, asks_about_tables_that_only_look_plain) {
+    const std::string status = "status text CHECK (status IN ('new', 'done', 'failed')), ";
+    for (const auto& [columns, subject] : std::vector<std::pair<std::string, std::string>>{
+             {"run_at {time} NOT NULL, result jsonb", "ack"},
+             {status + "locked_until {time}", "running"},
+             {status + "next_attempt_at {time} DEFAULT now()", "next_attempt_at"},
+             {"run_at timestamp NOT NULL DEFAULT (now() AT TIME ZONE 'EST')", "time_zone"}}) {
+        sql("DROP TABLE IF EXISTS t;CREATE TABLE t (id {key}, payload text, " + columns + ")");
+        EXPECT_EQ(questions(), Subjects{subject});
+    }
+}
+
 TEST_P(AdoptOnPostgres, pgmq) {
     id_ = "msg_id";
     sql("CREATE TABLE t (msg_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, read_ct int NOT NULL DEFAULT 0, enqueued_at {time} NOT NULL DEFAULT now(), vt {time} NOT NULL, message jsonb, headers jsonb);"
@@ -236,7 +248,8 @@ TEST_P(AdoptOnPostgres, que) {
     EXPECT_TRUE(questions().contains("expired_at"));
     EXPECT_EQ(work_with({}), "10");
     EXPECT_EQ(ids("finished_at IS NOT NULL"), "13");
-    EXPECT_EQ(ids("expired_at IS NOT NULL AND length(last_error_message) = 500"), "6");
+    EXPECT_EQ(
+        ids("expired_at IS NOT NULL AND length(last_error_message) BETWEEN 400 AND 500"), "6");
 }
 
 TEST_P(AdoptOnPostgres, django_tasks) {

@@ -292,6 +292,35 @@ TEST_P(Drill, a_kind_has_no_handler) {
     expect_stall(7, "unknown_kind", "[similar_kind=send_mail]");
 }
 
+TEST_P(Drill, a_moving_backlog_hides_a_kind_without_a_handler) {
+    insert_range(session(), 51, 3'000);
+    sql("UPDATE jobs SET kind = CASE id WHEN 7 THEN 'fax' ELSE 'mail' END");
+    Kinds kinds;
+    kinds.add("mail", [](const std::string&) { std::this_thread::sleep_for(100ms); });
+    work_with(kinds);
+    expect_stall(7, "unknown_kind");
+}
+
+TEST_P(DrillOnPostgres, a_dead_process_has_left_long_leases) {
+    sql("UPDATE jobs SET locked_until = now() + '9 h'");
+    work();
+    expect_reason(1, "leased", "no heartbeat reports it");
+    expect_finding("orphaned_lease");
+}
+
+TEST_P(DrillOnPostgres, a_job_has_killed_its_worker_many_times) {
+    sql("DELETE FROM jobs WHERE id > 1; UPDATE jobs SET attempt = 12, locked_until = now()");
+    hang_in_job_1();
+    expect_finding("crash_loop", "[job=1]");
+}
+
+TEST_P(DrillOnPostgres, a_frozen_worker_holds_a_row_lock) {
+    table = describe(ClaimStrategy::row_lock);
+    other().run("SET application_name = 'rowq'; BEGIN; SELECT FROM jobs WHERE id = 1 FOR UPDATE");
+    work();
+    expect_stall(1, "running", "no heartbeat reports the job");
+}
+
 TEST_P(Drill, the_workers_filter_excludes_a_job) {
     work().sql({.where = "id <> 7"});
     expect_stall(7, "worker_filter", "id <> 7");

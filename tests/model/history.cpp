@@ -29,6 +29,10 @@ void History::record(const std::string& line) {
         words >> found->outcome;
         return;
     }
+    if (event == "failed") { // as when its transaction fails, after it has chosen to park the job
+        if (found->outcome == "park") found->outcome = "retry_after";
+        return;
+    }
     found->fate = event;
     if (!found->committed()) return;
     words >> found->settled_as;

@@ -40,8 +40,8 @@ public:
 
     void on(const Event& event) noexcept override {
         using enum Event::Kind;
-        constexpr std::array wanted{settled, released, lost,   cancelled,
-                                    error,   warning,  paused, resumed};
+        constexpr std::array wanted{settled, released, lost,    cancelled, error,
+                                    warning, paused,   resumed, failed};
         if (std::ranges::count(wanted, event.kind) == 0) return;
         std::string_view details = event.error != nullptr ? event.error->what() : event.text;
         if (event.kind == settled) details = rowq::to_string(event.outcome->kind());

@@ -140,6 +140,7 @@ TEST(ErrorText, codes_names_and_kinds_tell_causes_apart) {
             error_fingerprint("", with_each_replaced(form, "~", "plan")),
             error_fingerprint("", with_each_replaced(form, "~", "name")))
             << form;
+    EXPECT_NE(error_fingerprint("", "KeyError: 'plan'"), error_fingerprint("", "KeyError: 'name'"));
     EXPECT_NE(error_fingerprint("a", "x"), error_fingerprint("b", "x"));
     EXPECT_NE(error_fingerprint("", ""), error_fingerprint("", "17"));
 }
@@ -147,7 +148,7 @@ TEST(ErrorText, codes_names_and_kinds_tell_causes_apart) {
 TEST(ErrorText, values_do_not) {
     for (const std::string form :
          {"Key (name)=(~) exists", "no plan, tenant=~", "timed out after 5 ms: at ~",
-          "killed by signal 9: at ~", "KeyError: '~'",
+          "killed by signal 9: at ~", "KeyError: '~@example.org'", "no customer cus_QxLm~PzR",
           R"(IntegrityError: (1062, "Duplicate entry '~' for key 'a'"))",
           "undefined method `a' for #<User ~>",
           R"(HTTP status 400: {"user":"~","error":"no user '~'"})", "Could not resolve host: ~",

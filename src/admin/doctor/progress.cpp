@@ -3,6 +3,7 @@
 #include "admin/doctor/examination.hpp"
 #include "admin/explain/explain.hpp"
 #include "admin/explain/reasons.hpp"
+#include "admin/job_list.hpp"
 #include "admin/limits.hpp"
 #include "admin/scan_walker.hpp"
 #include "query/bind.hpp"
@@ -27,6 +28,7 @@ struct OldestJob {
     std::string queue;
     bool deferred = false;
     std::optional<Timestamp> due_since = {}; // empty if the table has no such time
+    std::optional<std::string> kind = {};    // empty until it has been read
 };
 
 // Finds the oldest due job of every queue. In the claim index, that is the first of one of the queue's
@@ -108,17 +110,23 @@ private:
         std::chrono::steady_clock::now() + max_time;
 };
 
-// What the workers of one queue report together.
+// What the workers of one queue report together, or those that handle one kind.
 struct QueuePulse {
-    QueuePulse(const LiveState& live, const std::string& queue) {
+    QueuePulse(
+        const LiveState& live, const std::string& queue,
+        const std::optional<std::string>& kind = {}) {
         for (const auto& worker : live.workers) {
             for (const auto& subscription : worker.subscriptions) {
+                const auto& kinds = subscription.kinds;
+                has_kinds |= subscription.serves(queue) && !kinds.empty();
+                if (kind && !kinds.empty() && std::ranges::count(kinds, *kind) == 0) continue;
                 if (subscription.serves(queue)) add(worker, subscription);
             }
         }
     }
 
     bool has_workers = false;
+    bool has_kinds = false; // some of the queue's workers handle only certain kinds
     RecentOutcomes outcomes;
     bool all_failing = true; // the latest attempt of each worker
     std::optional<LiveState::Running> longest_running;
@@ -146,6 +154,11 @@ bool has_code(const Reason& reason, std::initializer_list<std::string_view> code
     return std::ranges::count(codes, reason.code) > 0;
 }
 
+std::optional<Timestamp> time_in(const Reason& reason, std::string_view name) {
+    const auto found = std::ranges::find(reason.evidence, name, &Evidence::value_type::first);
+    return found == reason.evidence.end() ? std::nullopt : parse_timestamp(found->second);
+}
+
 class ProgressCheck {
 public:
     explicit ProgressCheck(Examination& exam) : exam_(exam) { refresh(); }
@@ -158,20 +171,39 @@ public:
                  "jobs may be hidden from this user, and so from the doctor and from its workers",
                  {{"policies", std::move(policies)}},
                  "run the doctor as the table's owner, add a policy, or give the user BYPASSRLS"});
-        check_due_jobs();
-        std::set<std::string> queues;
-        for (const auto& worker : live().workers) {
-            for (const auto& subscription : worker.subscriptions) queues.insert(subscription.queue);
+        const auto suspects = find_suspects();
+        const auto lease = unreported_lease();
+        // Heartbeats lag, and other programs' workers send none. So whatever seems stalled is looked
+        // at again when the next heartbeats are in, to see whether it has moved.
+        if (!suspects.empty() || lease) {
+            std::this_thread::sleep_for(control::sync_interval * 1.5);
+            refresh();
         }
-        for (const auto& queue : queues) {
-            const QueuePulse pulse(live(), queue);
+        for (const auto& [job, first] : suspects) {
+            const auto cause = cause_of_stall(job);
+            if (cause && (cause->code != "running" || first.code == "running")) report(job, *cause);
+        }
+        if (lease && lease == unreported_lease())
+            add(
+                {"orphaned_lease", Severity::warning,
+                 "a job has a long lease, but no worker reports that it runs the job", *lease,
+                 "unless another program is running it, clear its lease with SQL"});
+        check_crash_loops();
+        std::set<std::pair<std::string, std::optional<std::string>>> served;
+        for (const auto& worker : live().workers) {
+            for (const auto& one : worker.subscriptions)
+                served.emplace(
+                    one.queue, one.kinds.empty() ? std::nullopt : std::optional(one.kinds[0]));
+        }
+        for (const auto& [queue, kind] : served) {
+            const QueuePulse pulse(live(), queue, kind);
             check_failures(queue, pulse);
             check_run_time(pulse);
         }
     }
 
 private:
-    static constexpr std::size_t max_explained = 20; // each takes some dozen queries
+    static constexpr std::chrono::seconds max_explain_time{10}; // each job takes some dozen queries
 
     void refresh() { tables_ = std::make_unique<JobTables>(exam_.source().open()); }
     [[nodiscard]] const LiveState& live() const { return tables_->live(); }
@@ -188,9 +220,10 @@ private:
     }
 
     // The counters cover workers that have just restarted, and those of older versions.
-    [[nodiscard]] bool finishes_jobs(const std::string& queue) const {
-        const QueuePulse pulse(live(), queue);
-        if (pulse.outcomes.succeeded_at || !pulse.has_workers)
+    [[nodiscard]] bool finishes_jobs(
+        const std::string& queue, const std::optional<std::string>& kind) const {
+        const QueuePulse pulse(live(), queue, kind);
+        if (pulse.outcomes.succeeded_at || !pulse.has_workers || pulse.has_kinds)
             return pulse.outcomes.succeeded_at > horizon(pulse);
         const auto minutes =
             require_shared_state(exam_.database(), tables_->target().table, "")
@@ -224,7 +257,40 @@ private:
         return {};
     }
 
-    void check_due_jobs() {
+    [[nodiscard]] std::vector<JobInfo> some_jobs(const JobFilter& filter, std::size_t limit) const {
+        auto jobs = list_jobs(*tables_, {.filter = filter, .limit = limit}).jobs;
+        std::erase_if(jobs, [](const JobInfo& job) { return !job.id; });
+        return jobs;
+    }
+
+    // A queue that moves can hide a kind that does not, behind older jobs.
+    void add_idle_kinds(const OldestJob& oldest, std::vector<OldestJob>& jobs) {
+        if (!tables_->target().table.has(Role::kind) || !QueuePulse(live(), oldest.queue).has_kinds)
+            return;
+        for (const auto& queue : exam_.stats().queues) {
+            if (queue.queue != oldest.queue) continue;
+            for (const auto& kind : queue.kinds) {
+                if (!kind.oldest_due || finishes_jobs(queue.queue, kind.kind)) continue;
+                for (const auto& first : some_jobs(
+                         {.state = JobState::due, .queue = queue.queue, .kind = kind.kind}, 1)) {
+                    if (first.id != oldest.id)
+                        jobs.push_back(
+                            {first.id.value(), queue.queue, false, kind.oldest_due, kind.kind});
+                }
+            }
+        }
+    }
+
+    // SQLite compares times as text, so a job in another format can look scheduled long after its time.
+    void add_overdue_text_times(std::vector<OldestJob>& jobs) const {
+        if (exam_.database().kind() != db::Kind::sqlite) return;
+        for (const auto& job : some_jobs({.state = JobState::scheduled}, 1'000)) {
+            if (job.due_at < now() - max_age_)
+                return jobs.push_back({job.id.value(), job.queue, false, job.due_at});
+        }
+    }
+
+    [[nodiscard]] std::vector<std::pair<OldestJob, Reason>> find_suspects() {
         const OldestJobs oldest(*tables_);
         if (!oldest.complete)
             exam_.add(
@@ -238,16 +304,27 @@ private:
         for (const auto& [queue, job] : oldest.by_queue) {
             if (is_dead_letter(queue)) continue;
             if (is_old(job) || slow_rates_.contains(queue)) jobs.push_back(job);
+            if (is_old(job)) add_idle_kinds(job, jobs);
         }
+        add_overdue_text_times(jobs);
         std::ranges::sort(jobs, {}, &OldestJob::due_since);
-        const auto is_idle = [&](const OldestJob& job) { return !finishes_jobs(job.queue); };
+        const auto is_idle = [&](const OldestJob& job) {
+            return !finishes_jobs(job.queue, job.kind);
+        };
         const auto idle = jobs.size() - std::ranges::stable_partition(jobs, is_idle).size();
         std::size_t next = 0;
-        while (next < std::min(jobs.size(), max_explained) && stalled_ < sql::threshold::findings)
-            examine(jobs[next++]);
+        std::vector<std::pair<OldestJob, Reason>> suspects;
+        const auto deadline = std::chrono::steady_clock::now() + max_explain_time;
+        for (; next < jobs.size() && std::ssize(suspects) < sql::threshold::findings; ++next) {
+            if (std::chrono::steady_clock::now() > deadline) {
+                exam_.skip("more queues have old jobs than can be explained quickly");
+                break;
+            }
+            if (auto cause = cause_of_stall(jobs[next])) suspects.emplace_back(jobs[next], *cause);
+        }
         std::vector<std::string> others;
         for (; next < idle; ++next) others.push_back(jobs[next].queue);
-        if (others.empty()) return;
+        if (others.empty()) return suspects;
         constexpr std::size_t max_bytes = 500;
         exam_.add(
             {"queue_stalled",
@@ -255,11 +332,14 @@ private:
              fmt::format("{} more queues have old due jobs and finish none", others.size()),
              {{"queues", shortened(fmt::format("{}", fmt::join(others, ", ")), max_bytes)}},
              "see \"rowq ls --state due\" and \"rowq explain\""});
+        return suspects;
     }
 
     // False for the waits that end by themselves as long as the queue finishes jobs.
     [[nodiscard]] bool is_obstacle(const Reason& reason, const OldestJob& job) const {
-        if (reason.code == "rate_limited") return slow_rates_.contains(job.queue);
+        if (reason.code == "rate_limited")
+            return slow_rates_.contains(job.queue) &&
+                   time_in(reason, "until") > job.due_since.value_or(now()) + max_age_;
         if (!is_old(job)) return false;
         if (reason.blocking_job && reason.code != "workers_busy")
             return !is_under_way(*reason.blocking_job, reason);
@@ -274,7 +354,8 @@ private:
             return running.started_at > horizon(QueuePulse(live(), running.queue));
         }
         const auto job = find_job_summary(*tables_, blocker);
-        return !job || reason.code == "deferred" || job->state == JobState::due ||
+        return !job || reason.code == "deferred" ||
+               (is_waiting(job->state) && job->due_at <= now() + max_age_) ||
                job->state == JobState::running || job->state == JobState::done;
     }
 
@@ -291,32 +372,65 @@ private:
         const QueuePulse pulse(live(), job.queue);
         const bool may_be_new = !job.due_since && pulse.longest_running &&
                                 pulse.longest_running->job.started_at > horizon(pulse);
-        return is_in_line && (may_be_new || finishes_jobs(job.queue));
+        return is_in_line && (may_be_new || finishes_jobs(job.queue, job.kind));
     }
 
-    // Heartbeats lag, and other programs' workers send none. So a job that seems stalled is looked at
-    // again when the next heartbeats are in, to see whether it has moved.
-    void examine(const OldestJob& job) {
+    // Empty if the job has moved on, or waits its turn.
+    [[nodiscard]] std::optional<Reason> cause_of_stall(OldestJob job) {
         const auto found = explain(exam_.source(), job.id);
         const auto& reasons = found.reasons;
+        const Reason& first = reasons.front();
+        if (first.code == "invalid_time") return first;
         if (!found.job || sql::base_state(found.job->state) != JobState::due ||
-            has_code(reasons.front(), {"running", "dead", "cancelled"}))
-            return;
+            has_code(first, {"dead", "cancelled"}) ||
+            (first.code == "running" && !live().available))
+            return std::nullopt;
+        job.kind = found.job->kind;
         const auto obstacle = std::ranges::find_if(
             reasons, [&](const Reason& reason) { return is_obstacle(reason, job); });
-        if (obstacle == reasons.end() && waits_its_turn(job, reasons)) {
-            if (is_old(job) && job.due_since && !job.deferred)
-                add(
-                    {"backlog", Severity::info,
-                     "a queue finishes jobs, but its oldest one has waited long",
-                     evidence_of(job, reasons.front()), reasons.front().fix});
-            return;
+        if (obstacle != reasons.end()) return *obstacle;
+        if (!waits_its_turn(job, reasons)) return first;
+        if (is_old(job) && job.due_since && !job.deferred)
+            add(
+                {"backlog", Severity::info,
+                 "a queue finishes jobs, but its oldest one has waited long",
+                 evidence_of(job, first), first.fix});
+        return std::nullopt;
+    }
+
+    // A locked_at column usually belongs to another framework, whose workers send no heartbeats.
+    [[nodiscard]] std::optional<Evidence> unreported_lease() const {
+        const auto* lease = tables_->target().table.find(Role::locked_until);
+        if (lease == nullptr || lease->is_lease_start || !live().available) return std::nullopt;
+        for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
+            if (live().running.contains(job.id.value())) continue;
+            const auto reason = explain(exam_.source(), job.id.value()).reasons.front();
+            const auto until = time_in(reason, "leased_until").value_or(now());
+            if (until <= now() + max_age_) break;
+            return about_queue(
+                job.queue, {{"job", rowq::to_string(job.id.value())},
+                            {"leased until", format_timestamp(until) + "Z"}});
         }
-        if (std::exchange(has_waited_, true))
-            return report(job, obstacle != reasons.end() ? *obstacle : reasons.front());
-        std::this_thread::sleep_for(control::sync_interval * 1.5);
-        refresh();
-        examine(job);
+        return std::nullopt;
+    }
+
+    // Such a job is hardly ever due, and each new process reports no failure.
+    void check_crash_loops() {
+        constexpr std::int64_t few_attempts = 3;
+        if (!live().available || !tables_->target().table.records_failures()) return;
+        for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
+            if (job.attempt <= few_attempts || job.last_error ||
+                QueuePulse(live(), job.queue).outcomes.failures > 0 ||
+                finishes_jobs(job.queue, job.kind))
+                continue;
+            add(
+                {"crash_loop", Severity::warning,
+                 "a job keeps starting without leaving an error, so it may be crashing its workers",
+                 about_queue(
+                     job.queue, {{"job", rowq::to_string(job.id.value())},
+                                 {"attempt", std::to_string(job.attempt.value_or(0))}}),
+                 "look for crashes and out-of-memory kills; cancel the job, or lower max_attempts"});
+        }
     }
 
     [[nodiscard]] Evidence evidence_of(const OldestJob& job, const Reason& cause) const {
@@ -330,7 +444,6 @@ private:
     }
 
     void report(const OldestJob& job, Reason cause) {
-        ++stalled_;
         if (has_code(cause, {"ready", "jobs_ahead"})) {
             cause.code = "unknown";
             cause.fix = "check that the queue's workers are running, and read their logs";
@@ -390,7 +503,7 @@ private:
         const bool is_ancient = (now() - running->job.started_at) / warning_factor > max_age_;
         add(
             {"long_running_job", is_ancient ? Severity::warning : Severity::info,
-             "a job has run much longer than any that has succeeded, so its handler may hang",
+             "no job that has succeeded took nearly as long as this one, so its handler may hang",
              about_queue(running->job.queue, about_running(*running)),
              "if it hangs, cancel the job or restart its process, and set a timeout"});
     }
@@ -400,8 +513,6 @@ private:
     std::unique_ptr<JobTables> tables_;
     std::set<std::string> slow_rates_;
     std::map<std::string, int> reported_; // by code
-    int stalled_ = 0;
-    bool has_waited_ = false;
 };
 
 } // namespace

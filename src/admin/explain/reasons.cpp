@@ -431,7 +431,10 @@ bool ReasonList::add_in_flight() {
     if (stuck || unleased || leased) return true;
     if (!is_claimed()) return false;
     reasons_.push_back(
-        {"running", "A worker holds the job's lock, so the job is running or about to start.",
+        {"running",
+         facts_.live.available
+             ? "A worker holds the job's lock, but no heartbeat reports the job: it has only just been claimed, or that process is suspended or cut off."
+             : "A worker holds the job's lock.",
          fmt::format("To stop it: {}.", command("cancel", facts_.id)),
          holder_evidence(facts_.row_lock.value_or(facts_.key_lock.value_or(HeldLock{})))});
     return true;
@@ -449,12 +452,13 @@ void ReasonList::add_lease(Timestamp until, const LiveState::Running* running) {
     const auto detail =
         running != nullptr
             ? "; it has been running for " + rounded_duration(facts_.now - running->job.started_at)
-        : gone ? "; that process sends no heartbeats"
-               : std::string();
+        : gone                  ? "; that process sends no heartbeats"
+        : facts_.live.available ? "; no heartbeat reports it as running"
+                                : std::string();
     reasons_.push_back(
         {"leased",
          fmt::format(
-             "The job is leased by {} until {}{}.", worker.empty() ? "a worker" : worker,
+             "The job is leased by {} until {}{}.", worker.empty() ? "an unknown process" : worker,
              time_in_seconds(until), detail),
          gone
              ? fmt::format(
@@ -503,6 +507,12 @@ void ReasonList::add_delay() {
              holder});
     if (sql::base_state(job().state) != JobState::scheduled) return;
     const auto due = job().due_at.value_or(facts_.now);
+    if (due < facts_.now - std::chrono::seconds(1))
+        return reasons_.push_back(
+            {"invalid_time",
+             "The job's due time has passed, but is stored as text that sorts after the present.",
+             "Store times as YYYY-MM-DD HH:MM:SS in UTC, without a T or an offset.",
+             {{"due_at", time_in_seconds(due)}}});
     const auto when =
         fmt::format("in {}, at {}", rounded_duration(due - facts_.now), time_in_seconds(due));
     auto fix = fmt::format("Wait, or run it now with {}.", command("retry", facts_.id));
@@ -747,6 +757,10 @@ void ReasonList::add_no_worker() {
             {{"similar_queue", similar},
              {"queues_with_workers", comma_list(queues)},
              {"stopping", comma_list(stopping)}})};
+    if (!stopping.empty()) {
+        reason.message = fmt::format("The workers of {} are shutting down.", queue_phrase());
+        reason.fix = "Start new ones.";
+    }
     if (!similar.empty()) {
         reason.message += fmt::format(" Did you mean {}, which has workers?", similar);
         reason.fix += fmt::format(
@@ -891,7 +905,7 @@ void ReasonList::add_unknown_cause() {
          fmt::format(
              "Cause unknown: the job has been due for {}, although a worker is free.",
              rounded_duration(facts_.now - due)),
-         "Read the workers' logs, and check their clocks, table descriptions and custom SQL."});
+         "Read the workers' logs, and check their clocks, table descriptions, batch waits and custom SQL."});
 }
 
 void ReasonList::add_ready() {

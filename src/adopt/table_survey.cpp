@@ -121,7 +121,7 @@ void add_time_evidence(ColumnEvidence& c, db::Kind kind, Timestamp now) {
     else if (kind != db::Kind::sqlite && !c.type.starts_with("bigint"))
         formats.insert("epoch_seconds");
     for (const auto& value : c.values) {
-        auto time = is_epoch ? std::nullopt : parse_timestamp(value);
+        auto time = is_epoch ? Timestamp() : parse_timestamp(value).value_or(Timestamp());
         if (const auto format = epoch_format(value); is_epoch && !format.empty()) {
             formats.insert(format);
             const auto steps = parse_number<std::int64_t>(value).value_or(0);
@@ -129,11 +129,11 @@ void add_time_evidence(ColumnEvidence& c, db::Kind kind, Timestamp now) {
         }
         // SQLite compares times as text, so a T or an offset from UTC would put them out of order.
         if (kind == db::Kind::sqlite && !is_epoch &&
-            (!time || !value.starts_with(format_timestamp(*time).substr(0, 19))))
+            !value.starts_with(format_timestamp(time).substr(0, 19)))
             formats.insert("");
-        const bool is_real = time && *time > Timestamp(years(1)) && *time < now + years(800);
+        const bool is_real = time > Timestamp(years(1)) && time < now + years(800);
         c.has_marker |= !is_real;
-        c.has_future |= is_real && *time > now + seconds(1);
+        c.has_future |= is_real && time > now + seconds(1);
     }
     if (formats.size() == 1) c.format = *formats.begin();
 }

@@ -55,7 +55,8 @@ std::string in_lower_case(Text text) {
 
 std::string cut_to(Text text, std::size_t max_bytes) {
     if (text.size() <= max_bytes) return std::string(text);
-    return max_bytes < 3 ? std::string() : shortened(text, max_bytes - 3);
+    if (max_bytes > 3) return shortened(text, max_bytes - 3);
+    return printable(text.substr(0, max_bytes)); // there is no room for "..."
 }
 
 // Removes terminal colours. printable() has turned their escape character into "?".

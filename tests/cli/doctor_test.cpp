@@ -65,7 +65,7 @@ TEST_P(DoctorCommandOnSqlite, exits_with_1_and_prints_the_evidence_and_the_fix) 
     EXPECT_TRUE(sick.out.starts_with(
         "warning no_worker: a queue has due jobs but no live worker\n  queue: a?[2J\n"))
         << sick.out;
-    EXPECT_NE(sick.out.find("\n  fix: start one"), std::string::npos);
+    EXPECT_NE(sick.out.find("\n  fix: Start its workers"), std::string::npos);
     EXPECT_EQ(sick.out.find('\x1b'), std::string::npos);
     EXPECT_EQ(run("rowq doctor --max-due-age soon").status, 2);
 }

@@ -41,14 +41,15 @@ const LiveState& require_live_state(Examination& exam) {
     return live;
 }
 
-// A user who may not read a feature's definitions counts as needing it. Outdated control tables may
-// lack the feature altogether.
+// A user who may not read a feature's definitions counts as needing it. A test may be
+// refused for other reasons: outdated control tables, or the columns that MariaDB misses in an insert.
 bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed) try {
     return !exam.is_permitted(needed.test) &&
            (needed.in_use.empty() || !exam.is_permitted(needed.in_use) ||
             exam.read(needed.in_use).rows() > 0);
 } catch (const Error& error) {
-    if (error.code() != ErrorCode::schema && error.cause() != ErrorCause::read_only) throw;
+    if (error.cause() != ErrorCause::read_only && (error.retryable() || error.sqlstate().empty()))
+        throw;
     return false;
 }
 

@@ -827,7 +827,7 @@ void ReasonList::add_no_free_worker() {
     reasons_.push_back(
         {"workers_busy",
          fmt::format(
-             "{} of {} {} busy{}.{}{}",
+             "{0} of {1} {2} busy{3}.{5}{4}",
              workers == 1 ? "The only worker" : fmt::format("All {} workers", workers),
              queue_phrase(), workers == 1 ? "is" : "are",
              first_stuck ? fmt::format(", {} with a stuck job", stuck_jobs.size()) : "",

@@ -55,8 +55,7 @@ std::string in_lower_case(Text text) {
 
 std::string cut_to(Text text, std::size_t max_bytes) {
     if (text.size() <= max_bytes) return std::string(text);
-    if (max_bytes > 3) return shortened(text, max_bytes - 3);
-    return printable(text.substr(0, max_bytes)); // there is no room for "..."
+    return max_bytes < 3 ? std::string() : shortened(text, max_bytes - 3);
 }
 
 // Removes terminal colours. printable() has turned their escape character into "?".

@@ -61,8 +61,9 @@ SettlementPlan::FailureLimits failure_limits(const TableSql& t) {
         if (column->type == "tinytext")
             limits.last_error_bytes = column->max_character_bytes > 1 ? 255 : 63;
         // SQL would keep the start of a long error, which may not name its cause.
+        constexpr int shortest_useful = 50; // below this, no cause fits either
         for (const auto length : {declared_length(*column), t.table.max_error_length()}) {
-            if (length && role == Role::last_error)
+            if (length && *length >= shortest_useful && role == Role::last_error)
                 limits.last_error_bytes =
                     std::min(limits.last_error_bytes, static_cast<std::size_t>(*length));
         }

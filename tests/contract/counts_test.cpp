@@ -101,7 +101,9 @@ TEST_P(RoundTrips, one_per_job) {
     broker.run();
     ASSERT_EQ(count(), 0);
     // The allowance for the listener and the idle poller, which may have to open a connection.
-    const auto others = 12 + 4 * std::chrono::floor<std::chrono::seconds>(spent.time).count();
+    // On a slow machine, a probe of the queue's head adds up to nine statements every 5 s.
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(spent.time).count();
+    const auto others = 12 + 4 * seconds + 9 * (1 + seconds / 5);
     // An advisory request takes two writes, which count twice if the worker is preempted in between.
     EXPECT_LE(spent.trips, (advisory() ? 150 : 100) + others);
     EXPECT_LE(spent.statements, (row_lock() ? 4 : 3) * 100 + others);

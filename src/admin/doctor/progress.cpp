@@ -311,7 +311,8 @@ private:
         const auto is_idle = [&](const OldestJob& job) {
             return !finishes_jobs(job.queue, job.kind);
         };
-        const auto idle = jobs.size() - std::ranges::stable_partition(jobs, is_idle).size();
+        const auto idle = static_cast<std::size_t>(
+            std::stable_partition(jobs.begin(), jobs.end(), is_idle) - jobs.begin());
         std::size_t next = 0;
         std::vector<std::pair<OldestJob, Reason>> suspects;
         const auto deadline = std::chrono::steady_clock::now() + max_explain_time;

@@ -113,6 +113,8 @@ LimitLedger::Rows LimitLedger::swap(const Rows& changed) {
 bool LimitLedger::is_locked(std::int64_t holder) {
     if (auto* files = database_.file_locks())
         return !files->try_lock(static_cast<std::uint64_t>(holder));
+    // A read-only view of SQLite takes no file lock, so there a slot counts until it expires.
+    if (sql_->holder_is_locked.empty()) return true;
     const auto call = db::make_call(sql_->holder_is_locked, {holder});
     return as_bool(database_.read({&call, 1}, limits_).front().at(0, 0)).value_or(true);
 }

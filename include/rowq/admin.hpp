@@ -280,7 +280,7 @@ public:
     /// Says why a job is not running, and what to do about it.
     [[nodiscard]] Explanation explain(const Id& id) const;
 
-    /// Checks the table, the server and the workers for known causes of trouble. Changes nothing.
+    /// Finds stalled queues, and checks the table, the server and the workers. Changes nothing.
     /// Reports a missing table or an unreachable database as a finding instead of throwing.
     [[nodiscard]] DoctorReport doctor(const DoctorOptions& options = {}) const;
 

@@ -230,6 +230,7 @@ struct WorkerSubscription {
     std::vector<std::string> kinds = {};  ///< the kinds that it claims, with aliases; empty: all
     std::string where = {};               ///< the `where` of its table's description
     RecentOutcomes outcomes = {};         ///< with times by the database's clock
+    std::chrono::milliseconds batch_wait = {}; ///< see Subscription::batch_wait()
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {

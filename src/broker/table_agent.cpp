@@ -169,7 +169,8 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
         .worker_pool = status.health.worker_pool,
         .kinds = table.claimed_kinds(),
         .where = consumer.config().table.condition(),
-        .outcomes = consumer.reporter().outcomes()};
+        .outcomes = consumer.reporter().outcomes(),
+        .batch_wait = consumer.config().options->batch_wait};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;

@@ -114,6 +114,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("kinds", one.kinds);
     put("error", one.error);
     put("where", one.where);
+    put("batch_wait_ms", one.batch_wait.count());
     put("outcomes", outcomes_to_json(one.outcomes, now));
     for (const auto& id : one.undecodable) object["undecodable"].push_back(id_to_json(id));
     for (const auto& job : one.running) {
@@ -150,6 +151,8 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("kinds", one.kinds);
     get("error", one.error);
     get("where", one.where);
+    if (const auto wait = object.find("batch_wait_ms"); wait != object.end())
+        one.batch_wait = std::chrono::milliseconds(required_integer(*wait, 0, century_in_ms));
     if (object.contains("outcomes")) one.outcomes = outcomes_from_json(object["outcomes"], now);
     for (const auto& id : array_member(object, "undecodable"))
         one.undecodable.push_back(id_from_json(id));

@@ -518,6 +518,12 @@ TEST_P(DrillOnOwnServer, the_database_becomes_read_only) {
     set_read_only("off");
 }
 
+TEST_P(Drill, waiting_for_a_full_batch_is_no_stall) {
+    work_with([](std::span<const std::string>) {}).batch(100).batch_wait(1h);
+    expect_reason(1, "batch_wait");
+    EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
 // The backlog is old, some attempts fail, a limit is reached, and urgent jobs starve job 1.
 TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
     insert_range(session(), 51, 5'000);

@@ -175,7 +175,7 @@ public:
         const auto lease = unreported_lease();
         // Heartbeats lag, and other programs' workers send none. So whatever seems stalled is looked
         // at again when the next heartbeats are in, to see whether it has moved.
-        if (!suspects.empty() || lease) {
+        if (!suspects.empty() || !unexplained_.empty() || lease) {
             std::this_thread::sleep_for(control::sync_interval * 1.5);
             refresh();
         }
@@ -183,6 +183,7 @@ public:
             const auto cause = cause_of_stall(job);
             if (cause && (cause->code != "running" || first.code == "running")) report(job, *cause);
         }
+        report_unexplained();
         if (lease && lease == unreported_lease())
             add(
                 {"orphaned_lease", Severity::warning,
@@ -318,14 +319,25 @@ private:
         const auto deadline = std::chrono::steady_clock::now() + max_explain_time;
         for (; next < jobs.size() && std::ssize(suspects) < sql::threshold::findings; ++next) {
             if (std::chrono::steady_clock::now() > deadline) {
-                exam_.skip("more queues have old jobs than can be explained quickly");
+                exam_.add(
+                    {"progress_unknown", Severity::warning,
+                     "more queues have old jobs than can be explained quickly, so one may be stalled unnoticed",
+                     about_queue(jobs[next].queue, {}),
+                     "see \"rowq stats\", or raise --max-due-age"});
                 break;
             }
             if (auto cause = cause_of_stall(jobs[next])) suspects.emplace_back(jobs[next], *cause);
         }
+        for (; next < idle; ++next) unexplained_.push_back(jobs[next]);
+        return suspects;
+    }
+
+    void report_unexplained() {
         std::vector<std::string> others;
-        for (; next < idle; ++next) others.push_back(jobs[next].queue);
-        if (others.empty()) return suspects;
+        for (const auto& job : unexplained_) {
+            if (!finishes_jobs(job.queue, job.kind)) others.push_back(job.queue);
+        }
+        if (others.empty()) return;
         constexpr std::size_t max_bytes = 500;
         exam_.add(
             {"queue_stalled",
@@ -333,7 +345,6 @@ private:
              fmt::format("{} more queues have old due jobs and finish none", others.size()),
              {{"queues", shortened(fmt::format("{}", fmt::join(others, ", ")), max_bytes)}},
              "see \"rowq ls --state due\" and \"rowq explain\""});
-        return suspects;
     }
 
     // False for the waits that end by themselves as long as the queue finishes jobs.
@@ -383,7 +394,7 @@ private:
         const Reason& first = reasons.front();
         if (first.code == "invalid_time") return first;
         if (!found.job || sql::base_state(found.job->state) != JobState::due ||
-            has_code(first, {"dead", "cancelled"}) ||
+            has_code(first, {"dead", "cancelled", "batch_wait"}) ||
             (first.code == "running" && !live().available))
             return std::nullopt;
         job.kind = found.job->kind;
@@ -513,6 +524,7 @@ private:
     const std::chrono::milliseconds max_age_ = exam_.options().max_due_age;
     std::unique_ptr<JobTables> tables_;
     std::set<std::string> slow_rates_;
+    std::vector<OldestJob> unexplained_;  // of idle queues beyond the limit on findings
     std::map<std::string, int> reported_; // by code
 };
 

@@ -125,6 +125,7 @@ private:
     void add_unenforceable_limit();
     void add_row_security();
     void add_unknown_cause();
+    void add_batch_wait();
     void add_self_deadlock();
     void add_lease(Timestamp until, const LiveState::Running* running);
     void add_delay();
@@ -200,6 +201,7 @@ std::vector<Reason> ReasonList::decide() && {
     if (job().state == JobState::due) add_no_free_worker();
     add_worker_filter();
     add_row_security();
+    if (reasons_.empty()) add_batch_wait();
     if (reasons_.empty() && !facts_.fifo_head) add_unknown_cause();
     if (head_is_due) add_fifo_head();
     add_jobs_ahead();
@@ -225,6 +227,25 @@ bool ReasonList::add_absent() {
         add_missing();
     }
     return true;
+}
+
+// A worker's wait begins when it first sees a job that is due.
+void ReasonList::add_batch_wait() {
+    if (subscribers_.empty() || job().state != JobState::due) return;
+    auto until = Timestamp::max();
+    for (const auto& [process, subscription] : subscribers_) {
+        if (subscription->batch_wait.count() == 0) return;
+        const auto since = std::max(
+            {process->started_at, job().due_at.value_or(Timestamp()),
+             subscription->outcomes.succeeded_at.value_or(Timestamp())});
+        until = std::min(until, since + subscription->batch_wait);
+    }
+    if (until < facts_.now) return;
+    reasons_.push_back(
+        {"batch_wait",
+         "The queue's workers wait for enough jobs to fill a batch.",
+         "Wait, or lower their batch_wait.",
+         {{"until", format_timestamp(until) + "Z"}}});
 }
 
 void ReasonList::add_missing() {
@@ -905,7 +926,7 @@ void ReasonList::add_unknown_cause() {
          fmt::format(
              "Cause unknown: the job has been due for {}, although a worker is free.",
              rounded_duration(facts_.now - due)),
-         "Read the workers' logs, and check their clocks, table descriptions, batch waits and custom SQL."});
+         "Read the workers' logs, and check their clocks, table descriptions and custom SQL."});
 }
 
 void ReasonList::add_ready() {

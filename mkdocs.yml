@@ -58,6 +58,10 @@ nav:
           - Post jobs over HTTP: docs/handle-jobs/http-handlers.md
           - Replace rowq's SQL: docs/handle-jobs/custom-sql.md
           - Test your handlers: docs/handle-jobs/testing.md
+      - Workflows:
+          - Return results: docs/workflows/results.md
+          - Run jobs after others: docs/workflows/dependencies.md
+          - Resume with durable steps: docs/workflows/steps.md
       - Share capacity:
           - Share workers between queues: docs/share-capacity/worker-pools.md
           - Limit concurrency and rate: docs/share-capacity/limits.md

@@ -3,8 +3,8 @@
 //   workloads [--only WORKLOAD[/DATABASE[/STRATEGY]]] [--rounds N] [--seconds N] [--rows N]
 //
 // For example, --only W2/mysql/lease. --seconds is the length of one measurement; bench/run has
-// suitable values for each workload. --rows is the number of finished rows in W9. The exit status
-// is 1 if a case could not be measured; a missed target is only reported.
+// suitable values for each workload. --rows is the number of finished rows in W9, and of jobs in N2
+// and N3. The exit status is 1 if a case could not be measured; a missed target is only reported.
 #include "workloads/workloads.hpp"
 
 #include "workloads/comparison.hpp"
@@ -113,7 +113,15 @@ std::vector<Workload> all_workloads() {
          many_kinds,
          "8 workers and empty handlers, for 20 kinds of jobs in one queue.",
          all_servers(),
-         {lease, row_lock}}};
+         {lease, row_lock}},
+        {"N2", stored_results,
+         "8 workers and an empty handler; each job stores a result of 100 bytes. pg-boss completes batches of 500 with one output."},
+        {"N3", large_group,
+         "The jobs of N2 in one group, for 4 processes with 8 workers each, from the first member until the callback starts."},
+        {"N4", chain_of_jobs,
+         "A chain of 100 dependent jobs on an idle queue. The reference is the mean time from a plain push to its handler."},
+        {"N5", durable_steps,
+         "64 workflows at once, each with its push, 10 steps of 100 bytes and a result. Round trips and commits are those of a workflow that runs alone."}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

@@ -39,6 +39,45 @@ double in_seconds(std::chrono::microseconds duration) {
     return std::chrono::duration<double>(duration).count();
 }
 
+json progress_json(const JobProgress& progress) {
+    return {{"fraction", progress.fraction}, {"message", progress.message}};
+}
+
+json node_json(const WorkflowNode& node) {
+    json object{{"type", to_string(node.type)}, {"name", node.name}, {"state", node.state}};
+    put_text(object, "kind", node.kind);
+    if (node.group) object["group"] = AdminJson::of(*node.group);
+    return object;
+}
+
+json graph_json(const WorkflowGraph& graph) {
+    const auto edge_json = [](const WorkflowGraph::Edge& edge) {
+        return json{{"from", edge.from}, {"to", edge.to}, {"relation", to_string(edge.relation)}};
+    };
+    return {
+        {"nodes", json_array(graph.nodes, node_json)},
+        {"edges", json_array(graph.edges, edge_json)},
+        {"truncated", graph.truncated}};
+}
+
+json wait_json(const JobWait& wait) {
+    json object{{"target", node_json(wait.target)}, {"ended", wait.ended}, {"failed", wait.failed}};
+    if (wait.deadline) object["deadline"] = time_text(*wait.deadline);
+    return object;
+}
+
+json step_json(const StepInfo& step) {
+    json object{
+        {"name", step.name},
+        {"type", step.type},
+        {"state", step.state},
+        {"recorded_at", time_text(step.recorded_at)}};
+    if (step.value) object["value"] = value_text(*step.value);
+    if (step.value_truncated) object["value_truncated"] = true;
+    if (step.deadline) object["deadline"] = time_text(*step.deadline);
+    return object;
+}
+
 } // namespace
 
 std::string time_text(Timestamp time) { return format_timestamp(time) + "Z"; }
@@ -89,6 +128,8 @@ json AdminJson::of(const WorkerProblem& problem) const {
 
 json AdminJson::of(const JobDetails& details) const {
     auto object = of(details.job);
+    if (details.progress) object["progress"] = progress_json(*details.progress);
+    put_text(object, "parked_column", details.parked_column);
     if (details.unique_key) object["unique_key"] = *details.unique_key;
     for (const auto& problem : details.problems) object["problems"].push_back(of(problem));
     for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);
@@ -116,11 +157,13 @@ json AdminJson::of(const ErrorGroup& group) const {
 
 json AdminJson::of(const WorkerInfo& worker) const {
     const auto running_json = [&](const RunningJob& job) {
-        return json{
+        json entry{
             {"id", id(job.id)},
             {"queue", job.queue},
             {"started_at", time_text(job.started_at)},
             {"stuck", job.stuck}};
+        if (job.progress) entry["progress"] = progress_json(*job.progress);
+        return entry;
     };
     const auto subscription_json = [&](const WorkerSubscription& one) {
         json entry{{"queue", one.queue},     {"all_queues", one.all_queues},
@@ -161,6 +204,42 @@ json AdminJson::of(const Explanation& explanation) const {
         return entry;
     });
     return object;
+}
+
+json AdminJson::of(const JobResult& result) const {
+    json object{{"id", id(result.id)}, {"state", to_string(result.state)}};
+    if (result.value) object["value"] = value_text(*result.value);
+    put_text(object, "error", result.error);
+    if (result.ended_at) object["ended_at"] = time_text(*result.ended_at);
+    return object;
+}
+
+json AdminJson::of(const JobWorkflow& workflow) const {
+    json object{
+        {"waits", json_array(workflow.waits, wait_json)},
+        {"steps", json_array(workflow.steps, step_json)},
+        {"graph", graph_json(workflow.graph)}};
+    if (workflow.result) object["result"] = of(*workflow.result);
+    if (workflow.result_truncated) object["result"]["value_truncated"] = true;
+    if (workflow.group) object["group"] = of(*workflow.group);
+    if (workflow.more_steps) object["more_steps"] = true;
+    return object;
+}
+
+json AdminJson::of(const JobGroup& group) {
+    return {{"name", group.name},           {"state", group_state(group)},
+            {"complete", group.complete()}, {"pending", group.pending},
+            {"done", group.done},           {"failed", group.failed}};
+}
+
+json AdminJson::of(const GroupDetails& details) {
+    auto object = of(details.group);
+    object["graph"] = graph_json(details.graph);
+    return object;
+}
+
+json AdminJson::of(const GroupCancellation& result) {
+    return {{"cancelled", result.cancelled}, {"requested", result.requested}};
 }
 
 json AdminJson::of(const QueueStats& queue, Timestamp now) {

@@ -22,6 +22,11 @@ public:
     [[nodiscard]] nlohmann::json of(const WorkerInfo& worker) const;
     [[nodiscard]] nlohmann::json of(const WorkerProblem& problem) const;
     [[nodiscard]] nlohmann::json of(const Explanation& explanation) const;
+    [[nodiscard]] nlohmann::json of(const JobResult& result) const;
+    [[nodiscard]] nlohmann::json of(const JobWorkflow& workflow) const;
+    [[nodiscard]] static nlohmann::json of(const JobGroup& group);
+    [[nodiscard]] static nlohmann::json of(const GroupDetails& details);
+    [[nodiscard]] static nlohmann::json of(const GroupCancellation& result);
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);
     [[nodiscard]] static nlohmann::json of(const Activity& activity);

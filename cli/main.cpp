@@ -86,7 +86,8 @@ void parse_literally(CLI::App& app, std::span<char*> given) {
 bool is_repeatable(const CLI::App& app) {
     return std::ranges::any_of(
         std::array{
-            "adopt", "doctor", "errors", "explain", "ls", "show", "stats", "ui", "work", "workers"},
+            "adopt", "doctor", "errors", "explain", "ls", "result", "show", "stats", "ui", "work",
+            "workers"},
         [&](const char* name) { return app.got_subcommand(name); });
 }
 
@@ -100,7 +101,10 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
             app.get_subcommands({}).back()->group(title);
         }
     };
-    add_group("Run jobs", {add_init, add_push, add_work, add_schedule});
+    add_group(
+        "Run jobs",
+        {add_init, add_push, add_work, add_result, add_event, add_job_group, add_schedule});
+    add_group("Inside a job", {add_step, add_job});
     add_group(
         "Inspect",
         {add_stats, add_ls, add_errors, add_show, add_explain, add_workers, add_doctor, add_ui});
@@ -141,6 +145,7 @@ int run(int argc, char** argv) {
     add_commands(app, globals);
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;
+        if (app.got_subcommand("step") || app.got_subcommand("job")) return; // they use no database
         // `work` does this itself, so that it can log a mistake in the file as JSON.
         if (!app.got_subcommand("work")) rowq::cli::complete_from_config(globals);
     });

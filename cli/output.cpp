@@ -12,10 +12,14 @@
 
 namespace rowq::cli {
 
-void print_line(std::string_view line) {
-    if (std::fwrite(line.data(), 1, line.size(), stdout) != line.size() ||
-        std::fputc('\n', stdout) == EOF)
+void print_bytes(std::string_view bytes) {
+    if (std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size())
         throw std::runtime_error("standard output cannot be written: is it closed or full?");
+}
+
+void print_line(std::string_view line) {
+    print_bytes(line);
+    print_bytes("\n");
 }
 
 void print_json(const nlohmann::json& object) {

@@ -10,6 +10,7 @@
 namespace rowq::cli {
 
 // These write to standard output and throw std::runtime_error if it is closed or full.
+void print_bytes(std::string_view bytes);
 void print_line(std::string_view line);
 void print_json(const nlohmann::json& object);
 void flush_output();

@@ -50,9 +50,12 @@ foreach(bridge ${rowq_bridges})
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/${bridge}.cpp rowq_bridge_${bridge})
 endforeach()
 if(TARGET rowq_cli)
-    add_test(NAME example.webhooks
-        COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh
-            sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli>
-            ${PROJECT_SOURCE_DIR}/examples/handle-jobs/webhooks.sh)
-    set_tests_properties(example.webhooks PROPERTIES TIMEOUT 300 LABELS examples)
+    foreach(script handle-jobs/webhooks.sh workflows/count_words.sh)
+        cmake_path(GET script STEM name)
+        add_test(NAME example.${name}
+            COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh
+                sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli>
+                ${PROJECT_SOURCE_DIR}/examples/${script})
+        set_tests_properties(example.${name} PROPERTIES TIMEOUT 300 LABELS examples)
+    endforeach()
 endif()

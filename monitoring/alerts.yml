@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: Queue {{ $labels.queue }} has due jobs and no worker. Start one.
 
-      - alert: RowqJobsWaiting
+      - alert: RowqJobsOverdue
         expr: |
           max by (job, table, queue) (rowq_queue_oldest_due_seconds) > 600
             unless max by (job, table, queue) (rowq_queue_paused) == 1

@@ -62,6 +62,18 @@ void pg_boss_with_groups(const std::string& url, std::size_t workers, Stopwatch&
     run_peer("pg_boss_groups.mjs", url, workers, watch);
 }
 
+void pg_boss_with_results(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_peer("pg_boss.mjs", url, workers, watch, "results");
+}
+
+void pg_boss_chain(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_peer("pg_boss_chain.mjs", url, workers, watch);
+}
+
+void dbos_steps(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_peer("dbos_steps.mjs", url, workers, watch);
+}
+
 double graphile_pushes(
     const std::string& url, int callers, int batch, bool keyed, Seconds duration) {
     return std::stod(run_script(

@@ -25,6 +25,13 @@ void pg_boss_with_failures(const std::string& url, std::size_t workers, Stopwatc
 // Runs the jobs of 1,000 groups, with a groupConcurrency of 5.
 void pg_boss_with_groups(const std::string& url, std::size_t workers, Stopwatch& watch);
 
+// Like pg_boss(), but stores 100 bytes of output for each job.
+void pg_boss_with_results(const std::string& url, std::size_t workers, Stopwatch& watch);
+// Runs a chain in which each job depends on the one before.
+void pg_boss_chain(const std::string& url, std::size_t workers, Stopwatch& watch);
+// Runs workflows of 10 steps, each of which counts as a job.
+void dbos_steps(const std::string& url, std::size_t workers, Stopwatch& watch);
+
 // Returns the jobs per second that concurrent `callers` add in batches, with or without a jobKey.
 [[nodiscard]] double graphile_pushes(
     const std::string& url, int callers, int batch, bool keyed, Seconds duration);

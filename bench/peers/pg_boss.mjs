@@ -1,4 +1,4 @@
-// pg_boss.mjs URL WORKERS JOBS SECONDS HANDLER_MS [failures]
+// pg_boss.mjs URL WORKERS JOBS SECONDS HANDLER_MS [failures|results]
 // Prints the number of handled jobs and the elapsed seconds. The handler is always empty.
 // Uses pg-boss's fastest mode: batches of 500.
 import { PgBoss } from "pg-boss";
@@ -12,6 +12,7 @@ for (let first = 0; first < Number(jobs); first += 5000)
     await boss.insert("work", Array.from({ length: 5000 }, (_, n) => ({ data: { n: first + n } })));
 await boss.getDb().executeSql("VACUUM ANALYZE");
 
+const output = mode === "results" ? { value: "x".repeat(100) } : undefined;
 const failed = new Set();
 const failsNow = ({ data: { n } }) => mode === "failures" && n % 100 === 0 && !failed.has(n) && failed.add(n);
 const watch = new Stopwatch(Number(jobs), Number(seconds));
@@ -22,7 +23,7 @@ for (let worker = 0; worker < Number(workers); ++worker)
             if (!watch.jobs(batch.length)) return;
             const succeeding = [], failing = [];
             for (const job of batch) (failsNow(job) ? failing : succeeding).push(job.id);
-            if (succeeding.length > 0) await boss.complete("work", succeeding);
+            if (succeeding.length > 0) await boss.complete("work", succeeding, output);
             if (failing.length > 0) await boss.fail("work", failing, new Error("the mail server is unavailable"));
         }
     })();

@@ -1,5 +1,5 @@
-// The workloads W1 to W10 and F1 to F10. Each function measures one case in interleaved rounds and prints its rows
-// of the report. workloads.cpp describes them.
+// The workloads W1 to W10, F1 to F10 and N1 to N5. Each function measures one case in interleaved
+// rounds and prints its rows of the report. workloads.cpp describes them.
 #pragma once
 
 #include "harness/consumers.hpp"
@@ -40,5 +40,10 @@ void ordered_batches(const WorkloadCase& run);             // F8, claim_costs.cp
 void claims_behind_finished_jobs(const WorkloadCase& run); // F9, claim_costs.cpp
 void claims_behind_held_keys(const WorkloadCase& run);     // F10, claim_costs.cpp
 void many_kinds(const WorkloadCase& run);                  // N1, claim_costs.cpp
+
+void stored_results(const WorkloadCase& run); // N2, workflows.cpp
+void large_group(const WorkloadCase& run);    // N3, workflows.cpp
+void chain_of_jobs(const WorkloadCase& run);  // N4, workflows.cpp
+void durable_steps(const WorkloadCase& run);  // N5, workflows.cpp
 
 } // namespace rowq::bench

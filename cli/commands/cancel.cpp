@@ -108,7 +108,8 @@ void add_cancel(CLI::App& app, const GlobalOptions& globals) {
         "cancel", "End jobs without running them again; given ids, stops running jobs too");
     cancel->footer(
         "Example:\n  rowq cancel 17\n  rowq cancel --queue emails --search acme --dry-run");
-    add_cancel_options(*cancel, globals, false, {"due", "deferred", "scheduled", "retrying"});
+    add_cancel_options(
+        *cancel, globals, false, {"due", "deferred", "scheduled", "retrying", "waiting"});
 }
 
 void add_delete(CLI::App& app, const GlobalOptions& globals) {
@@ -118,7 +119,8 @@ void add_delete(CLI::App& app, const GlobalOptions& globals) {
         "Example:\n  rowq delete 17\n  rowq delete --state dead --queue emails --dry-run");
     add_cancel_options(
         *remove, globals, true,
-        {"due", "deferred", "scheduled", "retrying", "done", "dead", "cancelled", "other"});
+        {"due", "deferred", "scheduled", "retrying", "waiting", "done", "dead", "cancelled",
+         "other"});
 }
 
 } // namespace rowq::cli

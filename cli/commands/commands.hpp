@@ -4,6 +4,7 @@
 #include "connection_options.hpp"
 #include "duration.hpp"
 #include "output.hpp"
+#include "result_output.hpp"
 #include "table_lookup.hpp"
 
 #include <CLI/CLI.hpp>
@@ -16,6 +17,11 @@ inline void group_options(
     for (const char* name : names) command.get_option(name)->group(heading);
 }
 
+// Prints the output, and makes its status that of the process.
+inline void exit_with(const CommandOutput& output) {
+    if (const int status = output.print()) throw CLI::RuntimeError(status);
+}
+
 void add_init(CLI::App& app, const GlobalOptions& globals);
 void add_migrate(CLI::App& app, const GlobalOptions& globals);
 void add_register(CLI::App& app, const GlobalOptions& globals);
@@ -24,6 +30,10 @@ void add_bench(CLI::App& app, const GlobalOptions& globals);
 void add_adopt(CLI::App& app, const GlobalOptions& globals);
 void add_ui(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
+void add_result(CLI::App& app, const GlobalOptions& globals);
+void add_event(CLI::App& app, const GlobalOptions& globals);
+void add_step(CLI::App& app, const GlobalOptions& globals);
+void add_job(CLI::App& app, const GlobalOptions& globals);
 void add_schedule(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);
 void add_workers(CLI::App& app, const GlobalOptions& globals);
@@ -31,6 +41,7 @@ void add_explain(CLI::App& app, const GlobalOptions& globals);
 void add_pause(CLI::App& app, const GlobalOptions& globals);
 void add_resume(CLI::App& app, const GlobalOptions& globals);
 void add_limit(CLI::App& app, const GlobalOptions& globals);
+void add_job_group(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);
 void add_errors(CLI::App& app, const GlobalOptions& globals);
 void add_show(CLI::App& app, const GlobalOptions& globals);

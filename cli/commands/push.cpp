@@ -1,6 +1,7 @@
 // rowq push: enqueues jobs from an argument or standard input.
 #include "assignment.hpp"
 #include "commands/commands.hpp"
+#include "commands/result.hpp"
 #include "job_selection.hpp"
 #include "line_spool.hpp"
 
@@ -43,6 +44,9 @@ struct PushCommand {
     bool unique_lines = false;
     std::string on_conflict;
     std::string unique_window;
+    bool keeps_result = false;
+    PushOptions workflow; // only the options for results, dependencies and groups
+    ResultOptions results;
 };
 
 // Throws if reading standard input failed, so that truncated input is never pushed as a job.
@@ -144,7 +148,11 @@ Timestamp parse_due_time(const std::string& given) {
 }
 
 PushOptions push_options(const PushCommand& command) {
-    PushOptions options;
+    PushOptions options = command.workflow;
+    if (!options.keep_result && (command.keeps_result || command.results.wait))
+        options.keep_result = default_keep_result;
+    if (options.run_anyway && options.after.empty() && !options.after_group)
+        throw UsageError("--run-anyway needs --after or --after-group");
     options.trace = push_trace(command);
     options.priority = command.priority;
     if (command.kind == "") throw UsageError("--kind: the value is empty");
@@ -206,6 +214,16 @@ void print_pushed_ids(LineSpool& ids) try {
         error.what()));
 }
 
+int print_pushed_results(
+    const GlobalOptions& globals, const ResultOptions& options, const WorkflowClient& client,
+    const std::vector<Id>& jobs) try {
+    return options.read(globals, client, jobs).print();
+} catch (const std::exception& error) {
+    throw std::runtime_error(fmt::format(
+        "the jobs were pushed (do not push them again; the first has the id {}), but their results were not printed: {}",
+        to_string(jobs.front()), error.what()));
+}
+
 void run(const GlobalOptions& globals, const PushCommand& command) {
     auto options = push_options(command);
     auto unique = unique_options(command);
@@ -231,21 +249,63 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
         run_sql(broker, "PRAGMA cache_size = -2048");
     const TextPublisher publisher(broker, table, push_queue(command, table, route.queue));
     LineSpool output; // printed only after the commit
-    const bool prints = globals.json || !globals.quiet;
+    std::vector<Id> awaited;
+    const bool waits = command.results.wait;
+    const bool prints = !waits && (globals.json || !globals.quiet);
     blame_arguments([&] {
         if (unique) {
             unique->push = options;
             for (const auto& result : publisher.push_unique(keys, job, *unique)) {
+                if (waits) awaited.push_back(result.id);
                 if (prints) output.append(result_line(globals, result));
             }
         } else {
             publisher.push(count, job, options, [&](std::size_t row, const Id& id) {
                 if (row == 0) output = LineSpool();
+                if (row == 0) awaited.clear();
+                if (waits) awaited.push_back(id);
                 if (prints) output.append(id_line(globals, id));
             });
         }
     });
     print_pushed_ids(output);
+    if (awaited.empty()) return;
+    if (const int status = print_pushed_results(globals, command.results, {broker, table}, awaited))
+        throw CLI::RuntimeError(status);
+}
+
+// An empty value, as from an unset shell variable, is refused: the job would otherwise run at once.
+void add_workflow_options(CLI::App& push, PushCommand& command) {
+    auto& options = command.workflow;
+    const auto not_empty = [](const std::string& given) {
+        return std::string(given.empty() ? "the value is empty" : "");
+    };
+    push.option_defaults()->group("Results");
+    push.add_flag(
+        "--result", command.keeps_result, "Keep the job's result, for \"rowq result\" and --after");
+    push.add_option_function<std::string>(
+        "--keep-result",
+        [&options](const std::string& given) {
+            options.keep_result = parse_duration("--keep-result", given);
+        },
+        "Like --result, for this long after the job's end. Default: 24h");
+    command.results.add_to(
+        push, "Print the result instead of the id, and exit like \"rowq result\"");
+    for (const char* name : {"--timeout", "--raw"}) push.get_option(name)->needs("--wait");
+    push.option_defaults()->group("Dependencies and groups");
+    push.add_option_function<std::vector<std::string>>(
+            "--after",
+            [&options](const auto& ids) { options.after.assign(ids.begin(), ids.end()); },
+            "Run when the job with this id has succeeded; may be repeated")
+        ->allow_extra_args(false)
+        ->check(not_empty);
+    push.add_option(
+            "--after-group", options.after_group,
+            "Run when this group is closed and all its members have succeeded")
+        ->check(not_empty);
+    push.add_flag("--run-anyway", options.run_anyway, "Also run if those jobs have failed");
+    push.add_option("--group", options.group, "Add the job to this job group, and keep its result")
+        ->check(not_empty);
 }
 
 } // namespace
@@ -311,6 +371,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     group_options(*push, "Other columns", {"--header", "--column", "--null-payload"});
     group_options(
         *push, "Unique jobs", {"--unique", "--unique-lines", "--on-conflict", "--unique-window"});
+    add_workflow_options(*push, *command);
     push->callback([&globals, command, payload] {
         command->lines |= command->unique_lines;
         command->has_payload_argument = payload->count() > 0;

@@ -1,4 +1,4 @@
-// rowq retry and rowq move: change when and where waiting jobs run.
+// rowq retry and rowq move: change when and where queued jobs run.
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
@@ -34,6 +34,10 @@ std::string retry_obstacle(
         return fmt::format("job {} is due already; see \"{}\"", name, command("explain"));
     case JobState::deferred:
         return fmt::format("job {} waits for its unique key; see \"{}\"", name, command("explain"));
+    case JobState::waiting:
+        return fmt::format(
+            "job {} is waiting, and must not run before its wait has ended; see \"{}\"", name,
+            command("explain"));
     case JobState::dead:
     case JobState::cancelled:
         return fmt::format(
@@ -108,13 +112,13 @@ void add_retry(CLI::App& app, const GlobalOptions& globals) {
 
 void add_move(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<MoveCommand>();
-    auto* parser = app.add_subcommand(
-        "move", "Move waiting jobs to another queue; for dead jobs, see redrive");
+    auto* parser =
+        app.add_subcommand("move", "Move queued jobs to another queue; for dead jobs, see redrive");
     parser->footer(
         "The jobs keep their due times and attempts. Running jobs stay where they are.\n"
         "Example:\n  rowq move --queue emials --to emails\n  rowq move --kind report --to slow");
     parser->add_option("--to", command->to, "The destination queue")->required();
-    command->jobs.add_filters(*parser, {"due", "deferred", "scheduled", "retrying"});
+    command->jobs.add_filters(*parser, {"due", "deferred", "scheduled", "retrying", "waiting"});
     command->jobs.add_dead_letter(*parser);
     command->bulk.add_options(*parser);
     command->jobs.add_ids(*parser);

@@ -1,4 +1,4 @@
-// rowq show: prints one job's state, columns and failure history.
+// rowq show: prints one job's state, columns, failure history and workflow.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
@@ -33,7 +33,7 @@ void show_field(const std::string& label, std::size_t width, std::string_view te
 
 void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     const auto& row = job.job;
-    std::size_t width = std::string_view("attempt").size();
+    std::size_t width = std::string_view(job.progress ? "progress" : "attempt").size();
     for (const auto& column : job.columns) width = std::max(width, column.first.size());
     print_line("JOB");
     show_field("state", width, to_string(row.state));
@@ -43,13 +43,20 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     if (row.due_at) show_field("due", width, format_relative_time(*row.due_at - now));
     if (job.unique_key) show_field("unique", width, *job.unique_key);
     if (row.worker) show_field("worker", width, *row.worker);
+    if (job.progress)
+        show_field(
+            "progress", width,
+            fmt::format("{:.0f}% {}", 100 * job.progress->fraction, job.progress->message));
     for (const auto& problem : job.problems)
         show_field("problem", width, problem.code + ": " + problem.message);
 
     print_line("\nCOLUMNS");
     for (const auto& [name, value] : job.columns) {
         const bool is_history = !row.errors.empty() && name == table.column(Role::errors);
-        show_field(name, width, is_history ? "(see below)" : value_text(value));
+        if (name == job.parked_column)
+            show_field(name, width, "(none until its wait has ended)");
+        else
+            show_field(name, width, is_history ? "(see below)" : value_text(value));
     }
     if (!row.errors.empty()) print_line("\nFAILURES");
     for (const auto& failure : row.errors) {
@@ -60,19 +67,96 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     }
 }
 
+constexpr std::size_t workflow_label_width = 9;
+
+void show_section(
+    const char* title, const std::vector<std::pair<std::string, std::string>>& fields) {
+    if (!fields.empty()) print_line(fmt::format("\n{}", title));
+    for (const auto& [label, text] : fields) show_field(label, workflow_label_width, text);
+}
+
+std::string node_text(const WorkflowNode& node) {
+    auto text = fmt::format(
+        "{} {}{}: {}", to_string(node.type), node.name,
+        node.kind.empty() ? "" : " (" + node.kind + ")", node.state);
+    if (const auto& group = node.group)
+        text += fmt::format(
+            ", with {} pending, {} done and {} failed", group->pending, group->done, group->failed);
+    return on_one_line(text);
+}
+
+// What the other end of an edge is to the first node.
+const char* role_of_neighbour(const WorkflowGraph::Edge& edge) {
+    using enum WorkflowGraph::Relation;
+    if (edge.relation == member) return "member of";
+    if (edge.relation == after) return edge.to == 0 ? "after" : "dependent";
+    return edge.to == 0 ? "awaits" : "child of";
+}
+
+void show_workflow(const JobWorkflow& workflow, Timestamp now) {
+    const auto until = [&](std::optional<Timestamp> deadline) {
+        return deadline ? ", ends " + format_relative_time(*deadline - now) : "";
+    };
+    std::vector<std::pair<std::string, std::string>> result, waits, steps, related;
+    if (const auto& kept = workflow.result) {
+        result.emplace_back("state", to_string(kept->state));
+        if (kept->ended_at)
+            result.emplace_back("ended", format_relative_time(*kept->ended_at - now));
+        if (!kept->error.empty()) result.emplace_back("error", kept->error);
+        if (kept->value)
+            result.emplace_back(
+                "value", value_text(*kept->value) + (workflow.result_truncated ? "..." : ""));
+    }
+    for (const auto& wait : workflow.waits)
+        waits.emplace_back(
+            wait.ended ? "ended" : "waits for", node_text(wait.target) + until(wait.deadline));
+    if (workflow.more_steps) steps.emplace_back("...", "earlier steps are left out");
+    for (const auto& step : workflow.steps) {
+        constexpr std::size_t max_preview_bytes = 200;
+        auto text = fmt::format("{}: {}", on_one_line(step.name), step.state);
+        if (step.state == "pending") text += until(step.deadline);
+        if (step.value) text += "\n" + shortened(value_text(*step.value), max_preview_bytes);
+        steps.emplace_back(step.type, text);
+    }
+    const auto& graph = workflow.graph;
+    for (const auto& edge : graph.edges) {
+        if (edge.from == 0 || edge.to == 0)
+            related.emplace_back(
+                role_of_neighbour(edge), node_text(graph.nodes.at(edge.from + edge.to)));
+    }
+    if (graph.truncated) related.emplace_back("...", "there may be more");
+    show_section("RESULT", result);
+    show_section("WAITS", waits);
+    show_section("STEPS", steps);
+    show_section("RELATED", related);
+}
+
 void run(const GlobalOptions& globals, const ShowCommand& command) {
     const AnyTable table(describe(globals));
     const AdminSession session(globals, {command.jobs.dead_letter});
     const auto job = session.admin.show(command.id);
-    if (!job)
+    const auto workflow = session.admin.workflow(command.id);
+    if (!job && !(workflow && workflow->result))
         throw std::runtime_error(fmt::format(
             "there is no job with this id in {}{}{}", table.name(),
             table.where().empty() ? "" : " that meets the table's where",
             table.keeps_done_jobs() ? "" : "; the table does not keep finished jobs"));
-    if (globals.json)
-        print_json(AdminJson().of(*job));
-    else
-        show_as_text(*job, table, session.admin.info().now);
+    if (globals.json) {
+        const AdminJson convert;
+        auto object = job ? convert.of(*job)
+                          : nlohmann::json{
+                                {"id", convert.id(workflow->result->id)},
+                                {"state", to_string(workflow->result->state)}};
+        if (workflow) object["workflow"] = convert.of(*workflow);
+        print_json(object);
+    } else {
+        const auto now = session.admin.info().now;
+        if (job)
+            show_as_text(*job, table, now);
+        else
+            print_line("JOB\n  It has left the table.");
+        if (workflow) show_workflow(*workflow, now);
+    }
     flush_output();
 }
 
@@ -80,7 +164,8 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
 
 void add_show(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<ShowCommand>();
-    auto* show = app.add_subcommand("show", "Print a job's state, columns and failure history");
+    auto* show =
+        app.add_subcommand("show", "Print a job's state, columns, failures, result and steps");
     show->footer("Example:\n  rowq show 17");
     show->add_option("id", command->id, "The job's id")->required();
     command->jobs.add_dead_letter(*show);

@@ -28,7 +28,7 @@ struct StatsCommand {
 std::optional<std::int64_t> backlog_of(const QueueStats& queue) {
     std::int64_t jobs = 0;
     for (const Count& count :
-         {queue.due, queue.deferred, queue.scheduled, queue.retrying,
+         {queue.due, queue.deferred, queue.scheduled, queue.retrying, queue.waiting,
           queue.running.value_or(Count())}) {
         if (count.accuracy != Count::Accuracy::exact) return std::nullopt;
         jobs += count.value;
@@ -61,7 +61,8 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
         stats.queues, [](const auto& each) { return each.workers.has_value(); });
     std::vector states(counted_states.begin(), counted_states.end());
     std::erase_if(states, [&](JobState state) {
-        return (state == JobState::deferred || state == JobState::cancelled) &&
+        return (state == JobState::deferred || state == JobState::waiting ||
+                state == JobState::cancelled) &&
                std::ranges::all_of(stats.queues, [&](const QueueStats& queue) {
                    return queue.count(state) == Count();
                });

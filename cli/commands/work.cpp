@@ -24,8 +24,9 @@ constexpr const char* work_footer =
     "or \"drop\" to the file $ROWQ_OUTCOME.\n"
     "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and network errors retry it; any\n"
     "other status makes it dead.\n"
+    "If a job keeps its result, that is the command's standard output, or the response's body.\n"
     "With --id, rowq exits with 0 (done), 65 (dead), 75 (will be retried), 4 (no such unfinished job),\n"
-    "5 (cannot be claimed), 6 (interrupted), 7 (dropped) or 8 (snoozed).\n"
+    "5 (cannot be claimed), 6 (interrupted), 7 (dropped), 8 (snoozed) or 9 (waiting).\n"
     "Examples:\n"
     "  rowq work --exec ./resize.sh --queue images --workers 4 --max-attempts 5 --backoff 10s..1h\n"
     "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8\n"
@@ -158,6 +159,9 @@ void add_input_options(CLI::App& work, Config::Subscription& options) {
     work.add_flag(
         "--row-json", options.row_json,
         "Pass all columns as JSON. Default: only without a payload column");
+    work.add_flag(
+        "--with-parents", options.handler.with_parents,
+        "Pass a JSON object with the payload and the parents' results");
 }
 
 void add_request_options(CLI::App& work, Config::Handler& handler) {

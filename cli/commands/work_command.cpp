@@ -8,13 +8,13 @@
 #include "listen_option.hpp"
 #include "output.hpp"
 #include "preview_json.hpp"
+#include "result_output.hpp"
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
 
 #include <fmt/format.h>
-#include <sysexits.h>
 
 #include <algorithm>
 #include <atomic>
@@ -30,26 +30,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The exit statuses of --id. A failed job has the status with which a command asks for its outcome.
-enum JobStatus : std::uint8_t {
-    job_done = EX_OK,
-    job_not_found = 4,
-    job_unavailable = 5,
-    job_interrupted = 6,
-    job_dropped = 7,
-    job_snoozed = 8,
-    job_dead = EX_DATAERR,
-    job_retrying = EX_TEMPFAIL,
-};
-
 std::pair<JobStatus, const char*> job_result(std::optional<Outcome> outcome) {
     if (!outcome) return {job_interrupted, "has no outcome: it was interrupted, cancelled or lost"};
+    if (outcome->waits()) return {job_waiting, "is waiting"};
     switch (outcome->kind()) {
     case Outcome::Kind::ack: return {job_done, "is done"};
     case Outcome::Kind::drop: return {job_dropped, "is dropped"};
     case Outcome::Kind::snooze: return {job_snoozed, "is snoozed"};
     case Outcome::Kind::dead_letter: return {job_dead, "is dead"};
-    default: return {job_retrying, "will be retried"};
+    default: return {job_pending, "will be retried"};
     }
 }
 
@@ -171,8 +160,10 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     const auto endpoint =
         config.listen ? std::optional(listen_endpoint(*config.listen)) : std::nullopt;
     const Watchdog watchdog; // forks, so it must precede all threads and sockets
-    const HandlerContext context{
-        globals, watchdog, config.grace.value_or(30s), [observer] { return observer->stopping(); }};
+    CallServer calls;
+    const HandlerContext context{globals, watchdog, calls, config.grace.value_or(30s), [observer] {
+                                     return observer->stopping();
+                                 }};
     // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
     auto options = broker_options(globals).grace(context.grace + 3'500ms);
     options.clock(database_clock).observer(observer);

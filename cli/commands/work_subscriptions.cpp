@@ -3,6 +3,7 @@
 #include "connection_options.hpp"
 #include "exec/shell_handler.hpp"
 #include "post/post_handler.hpp"
+#include "result_output.hpp"
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
@@ -205,10 +206,12 @@ ShellHandler shell_handler(
     for (const auto& [name, value] : options.handler.env) command.environment[name] = value;
     return {
         context.watchdog,
-        {std::move(command), context.grace, context.is_stopping, work.options.row_json}};
+        context.calls,
+        {std::move(command), context.grace, context.is_stopping, work.options.row_json,
+         options.handler.with_parents}};
 }
 
-JobHandler job_handler(
+JobHandler command_or_endpoint(
     const WorkSubscription& work, const Config::JobOptions& options,
     const HandlerContext& context) try {
     if (options.handler.exec)
@@ -225,6 +228,20 @@ JobHandler job_handler(
     };
 } catch (const UsageError& error) {
     reject_options(options, error.what());
+}
+
+JobHandler job_handler(
+    const WorkSubscription& work, const Config::JobOptions& options,
+    const HandlerContext& context) {
+    auto handler = command_or_endpoint(work, options, context);
+    if (!options.handler.with_parents) return handler;
+    return [handler, is_row = work.options.row_json](
+               const ShellHandler::Payload& payload, const Delivery& job) {
+        const auto own = !payload ? R"("payload":null)"
+                         : is_row ? R"("row":)" + *payload
+                                  : bytes_json_member("payload", *payload);
+        return handler(fmt::format("{{{},{}}}", own, parents_json_member(job)), job);
+    };
 }
 
 // The handlers enforce timeouts themselves, because they can kill a command or abort a request.

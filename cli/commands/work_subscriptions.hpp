@@ -2,6 +2,7 @@
 #pragma once
 
 #include "commands/work_command.hpp"
+#include "exec/call_server.hpp"
 #include "exec/watchdog.hpp"
 
 #include <rowq/broker.hpp>
@@ -21,6 +22,7 @@ struct WorkSubscription {
 struct HandlerContext {
     const GlobalOptions& globals;
     const Watchdog& watchdog;
+    CallServer& calls;
     std::chrono::milliseconds grace;
     std::function<bool()> is_stopping;
 };

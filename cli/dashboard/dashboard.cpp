@@ -19,8 +19,8 @@ namespace rowq::cli::dashboard {
 namespace {
 
 // All of them are index.html. web/navigation.js has the same list.
-constexpr std::array<std::string_view, 7> page_paths{"/",          "/jobs",    "/job",   "/errors",
-                                                     "/schedules", "/workers", "/doctor"};
+constexpr std::array<std::string_view, 9> page_paths{
+    "/", "/jobs", "/job", "/errors", "/groups", "/group", "/schedules", "/workers", "/doctor"};
 
 // Trusted Types make the browser refuse innerHTML and the like, so text cannot become markup.
 constexpr const char* content_security_policy =
@@ -47,6 +47,7 @@ http::Response api_error_response(const ApiError& error) {
 
 ApiError to_api_error(const Error& error) {
     if (error.code() == ErrorCode::invalid_config) return invalid_request(error.what());
+    if (error.code() == ErrorCode::not_found) return {404, "not_found", error.what()};
     if (error.code() == ErrorCode::schema) return {409, "schema", error.what()};
     if (error.code() == ErrorCode::connect || error.connection_lost() || error.retryable() ||
         error.cause() == ErrorCause::timeout)

@@ -20,7 +20,7 @@ using nlohmann::json;
 
 // These keep responses small, whatever a row holds.
 constexpr std::size_t max_preview_bytes = 256;
-constexpr std::size_t max_value_bytes = 64 * 1024;
+constexpr std::size_t max_shown_bytes = 64 * 1024;
 
 json to_api(const auto& result) { return AdminJson(AdminJson::Integers::as_strings).of(result); }
 
@@ -65,7 +65,7 @@ void shorten_texts(JobInfo& job, std::size_t max_bytes) {
 
 // Like value_text(), but cuts a long value before converting it.
 std::string bounded_text(std::string_view bytes) {
-    return value_text(shortened(bytes, max_value_bytes));
+    return value_text(shortened(bytes, max_shown_bytes));
 }
 
 json get_info(const Admin& admin, const json&) { return to_api(admin.info()); }
@@ -92,7 +92,7 @@ json list_jobs(const Admin& admin, const json& arguments, Redaction& redaction) 
         {.filter = filter_of(arguments),
          .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
          .cursor = text_of(arguments, "cursor").value_or(""),
-         .payload_bytes = redaction.is_on() ? max_value_bytes : max_preview_bytes});
+         .payload_bytes = redaction.is_on() ? max_shown_bytes : max_preview_bytes});
     for (auto& job : page.jobs) shorten_texts(job, max_preview_bytes);
     json result{{"now", time_text(page.now)}, {"jobs", to_api_array(page.jobs)}};
     if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
@@ -112,10 +112,10 @@ json get_job(const Admin& admin, const json& arguments) {
     if (!details) throw ApiError(404, "not_found", "there is no job with this id");
     auto& job = details->job;
     if (job.payload) {
-        if (job.payload->size() > max_value_bytes) job.payload_truncated = true;
+        if (job.payload->size() > max_shown_bytes) job.payload_truncated = true;
         job.payload = bounded_text(*job.payload);
     }
-    shorten_texts(job, max_value_bytes);
+    shorten_texts(job, max_shown_bytes);
     for (auto& column : details->columns) {
         if (const auto* text = std::get_if<std::string>(&column.second))
             column.second = bounded_text(*text);
@@ -130,6 +130,25 @@ json explain_job(const Admin& admin, const json& arguments) {
     auto explanation = admin.explain(id_of(arguments));
     explanation.job.reset(); // get_job() returns it, with bounded sizes
     return to_api(explanation);
+}
+
+json get_workflow(const Admin& admin, const json& arguments) {
+    return to_api(admin.workflow(id_of(arguments)).value_or(JobWorkflow()));
+}
+
+json list_groups(const Admin& admin, const json& arguments) {
+    const auto page = admin.groups(text_of(arguments, "after").value_or(""), 50);
+    return {{"groups", to_api_array(page.groups)}, {"more", page.more}};
+}
+
+json get_group(const Admin& admin, const json& arguments) {
+    const auto details = admin.show_group(arguments.at("name").get<std::string>());
+    if (!details) throw ApiError(404, "not_found", "there is no job group with this name");
+    return to_api(*details);
+}
+
+json cancel_group(const Admin& admin, const json& arguments) {
+    return to_api(admin.cancel_group(arguments.at("name").get<std::string>()));
 }
 
 json list_errors(const Admin& admin, const json& arguments) {
@@ -248,6 +267,10 @@ json run_operation(std::string_view id, const Admin& admin, json arguments, Reda
         {"getRunStats", get_run_stats},
         {"getJob", get_job},
         {"explainJob", explain_job},
+        {"getWorkflow", get_workflow},
+        {"listGroups", list_groups},
+        {"getGroup", get_group},
+        {"cancelGroup", cancel_group},
         {"listErrors", list_errors},
         {"listWorkers", list_workers},
         {"runDoctor", run_doctor},

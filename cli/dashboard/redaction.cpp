@@ -25,18 +25,18 @@ constexpr const char* redacted_mark = "[redacted]";
 // The response fields that hold ids, names, settings and rowq's own constants.
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "blocking_job", "check",       "checks",    "claim",       "code",   "cron",
-        "database",     "dead_letter", "example",   "fingerprint", "id",     "job",
-        "kind",         "kinds",       "last_job",  "missed",      "name",   "overlap",
-        "queue",        "queues",      "rate",      "result",      "server", "severity",
-        "state",        "table",       "time_zone", "version",     "worker", "worker_pool"};
+        "blocking_job", "check",   "checks",      "claim",      "code",  "cron",   "database",
+        "dead_letter",  "example", "fingerprint", "id",         "job",   "kind",   "kinds",
+        "last_job",     "missed",  "name",        "overlap",    "queue", "queues", "rate",
+        "relation",     "result",  "server",      "severity",   "state", "table",  "time_zone",
+        "type",         "version", "worker",      "worker_pool"};
     return names.contains(name);
 }
 
 bool is_time_response_field(std::string_view name) {
-    static const std::set<std::string_view> names{"now",      "minute",     "time",
-                                                  "since",    "first_seen", "last_seen",
-                                                  "next_run", "last_run",   "last_skipped"};
+    static const std::set<std::string_view> names{
+        "now",       "minute",   "time",     "since",        "first_seen",
+        "last_seen", "next_run", "last_run", "last_skipped", "deadline"};
     return name.ends_with("_at") || names.contains(name);
 }
 
@@ -84,6 +84,18 @@ std::string redacted_error(const std::string& error) {
         is_safe = is_safe || (start.starts_with(ending) && start.size() <= ending.size() + 3);
     if (!is_safe) return redacted_mark;
     return start == error ? start : start + ": " + redacted_mark;
+}
+
+// A handler computes its values and progress messages from the payload, under names of its own, so
+// no part of them is safe. It may build the names of steps and events like keys.
+void hide_handler_output(json& object, std::string_view name, bool hides_keys) {
+    const auto hide = [&](const char* field) {
+        if (!object.value(field, "").empty()) object[field] = redacted_mark;
+    };
+    if (name == "result" || name == "steps") hide("value");
+    if (name == "progress") hide("message");
+    const auto type = object.value("type", "job");
+    if (hides_keys && type != "job" && type != "group") hide("name");
 }
 
 // Redacts one parsed payload.
@@ -212,6 +224,7 @@ void Redaction::apply(json& value, const std::string& name) {
     } else if (name == "evidence" && hides_errors()) {
         value = json::array();
     } else if (value.is_structured()) {
+        if (value.is_object()) hide_handler_output(value, name, hides_errors());
         for (auto member = value.begin(); member != value.end(); ++member)
             apply(*member, value.is_object() ? member.key() : name);
     } else if (value.is_string() && !is_safe_response_field(name)) {

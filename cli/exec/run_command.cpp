@@ -5,10 +5,14 @@
 #include "exec/spawn.hpp"
 #include "exec/stderr_relay.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/wait.h>
 
+#include <array>
+#include <cerrno>
 #include <csignal>
+#include <system_error>
 
 namespace rowq::cli {
 
@@ -19,13 +23,45 @@ namespace {
 constexpr auto kill_after = 3s;        // from SIGTERM to SIGKILL
 constexpr auto check_interval = 100ms; // interval between timeout and termination checks
 
-bool has_ended(pid_t process) {
+enum class ProcessState : std::uint8_t { running, succeeded, failed };
+
+ProcessState state_of_process(pid_t process) {
     siginfo_t info{};
     waitid(P_PID, static_cast<id_t>(process), &info, WEXITED | WNOHANG | WNOWAIT);
-    return info.si_pid == process;
+    if (info.si_pid != process) return ProcessState::running;
+    return info.si_status == 0 ? ProcessState::succeeded : ProcessState::failed;
+}
+
+// Returns the write end.
+Descriptor open_output_pipe(Descriptor& read_end) {
+    std::array<int, 2> ends{};
+    if (pipe2(ends.data(), O_CLOEXEC) != 0)
+        throw std::system_error(errno, std::generic_category(), "a command cannot be started");
+    read_end = Descriptor(ends[0]);
+    return Descriptor(ends[1]);
+}
+
+// Closes the pipe at its end, or if the output is too long.
+void read_some_output(Descriptor& pipe, std::size_t max_bytes, CommandResult& end) {
+    std::array<char, 16'384> buffer{};
+    const auto size = ::read(pipe.get(), buffer.data(), buffer.size());
+    if (size < 0) return;
+    end.output_too_long = end.output.size() + static_cast<std::size_t>(size) > max_bytes;
+    if (size == 0 || end.output_too_long)
+        pipe = Descriptor();
+    else
+        end.output.append(buffer.data(), static_cast<std::size_t>(size));
 }
 
 } // namespace
+
+void KillSwitch::kill() {
+    const std::lock_guard lock(mutex);
+    if (session == 0) return;
+    ::kill(-session, SIGSTOP);
+    signal_session(session, SIGSTOP);
+    kill_session(session);
+}
 
 CommandResult run_command(
     const Watchdog& watchdog, const Command& command,
@@ -33,30 +69,48 @@ CommandResult run_command(
     using Clock = std::chrono::steady_clock;
     std::optional<StderrRelay> relay, stdout_relay;
     if (command.captures_stderr || command.json_line) relay.emplace(command.json_line);
-    if (command.stdout_to_stderr && command.json_line)
-        stdout_relay.emplace(command.json_line, "stdout");
-    const auto [process, ended] = spawn(
-        watchdog, command, stdout_relay ? stdout_relay->take_input() : Descriptor(),
-        relay ? relay->take_input() : Descriptor());
+    CommandResult end;
+    Descriptor captured, output;
+    if (command.max_output) {
+        end.output.reserve(*command.max_output); // nothing may throw while the command runs
+        output = open_output_pipe(captured);
+    } else if (command.stdout_to_stderr && command.json_line) {
+        output = stdout_relay.emplace(command.json_line, "stdout").take_input();
+    }
+    std::unique_lock switch_lock(command.kill_switch->mutex);
+    const auto [process, ended] =
+        spawn(watchdog, command, output, relay ? relay->take_input() : Descriptor());
+    command.kill_switch->session = process;
+    switch_lock.unlock();
+    output = Descriptor();
     const auto started = Clock::now();
     const auto is_overdue = [&] {
         return command.timeout && Clock::now() - started >= *command.timeout;
     };
-    CommandResult end;
     std::optional<Clock::time_point> kill_at;
-    while (!has_ended(process)) {
-        pollfd wait{ended.get(), POLLIN, 0};
-        if (poll(&wait, 1, static_cast<int>(check_interval.count())) > 0) continue;
+    for (;;) {
+        const auto state = state_of_process(process);
+        const bool runs = state == ProcessState::running;
+        // A background process, such as tee, may still be writing the result.
+        if (!runs && (!captured || kill_at || state == ProcessState::failed)) break;
+        std::array<pollfd, 2> events{
+            {{runs ? ended.get() : -1, POLLIN, 0}, {captured.get(), POLLIN, 0}}};
+        poll(events.data(), events.size(), static_cast<int>(check_interval.count()));
+        if (events[0].revents != 0) continue;
+        if (events[1].revents != 0) read_some_output(captured, command.max_output.value_or(0), end);
         const auto now = Clock::now();
         end.timed_out = end.timed_out || is_overdue();
         end.terminated = end.terminated || should_terminate();
-        if (!kill_at && (end.timed_out || end.terminated)) {
+        if (!kill_at && (end.timed_out || end.terminated || end.output_too_long)) {
             signal_session(process, SIGTERM);
             kill_at = now + kill_after;
         }
         if (kill_at && now >= *kill_at) kill_session(process);
     }
     if (kill_at) kill_session(process); // kill any children that survived SIGTERM
+    switch_lock.lock();
+    command.kill_switch->session = 0;
+    switch_lock.unlock();
     watchdog.unregister(process);
     int status = 0;
     waitpid(process, &status, 0);

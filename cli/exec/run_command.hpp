@@ -8,10 +8,20 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 
 namespace rowq::cli {
+
+// Lets another thread kill a running command.
+struct KillSwitch {
+    std::mutex mutex;
+    pid_t session = 0; // 0 unless the command runs, so that a reused id is never signalled
+
+    // Gives no process of the command the chance to react to the death of another.
+    void kill();
+};
 
 struct Command {
     std::string shell_text;
@@ -24,6 +34,9 @@ struct Command {
     bool stdout_to_stderr = false;    // redirects standard output to standard error
     bool captures_stderr = false;     // fills CommandResult::stderr_text
     std::optional<LogLine> json_line; // wraps each line that goes to standard error
+    // Captures standard output until it is closed, and terminates a command that prints more bytes.
+    std::optional<std::size_t> max_output;
+    KillSwitch* kill_switch = nullptr; // required
 };
 
 // How a command ended.
@@ -32,6 +45,8 @@ struct CommandResult {
     int signal = 0;    // if a signal ended it
     bool timed_out = false;
     bool terminated = false;
+    bool output_too_long = false;
+    std::string output; // with Command::max_output
     std::string stderr_text;
 };
 

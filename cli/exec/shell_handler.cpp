@@ -2,6 +2,7 @@
 #include "exec/shell_handler.hpp"
 
 #include "parsing.hpp"
+#include "result_output.hpp"
 
 #include <rowq/config.hpp>
 #include <rowq/schedule.hpp>
@@ -90,7 +91,9 @@ std::string compact_json(std::string_view valid) {
     return compact;
 }
 
-std::string batch_line(const ShellHandler::Payload& payload, const Delivery& job, bool is_row) {
+std::string batch_line(
+    const ShellHandler::Payload& payload, const Delivery& job,
+    const ShellHandler::Options& options) {
     const auto id = to_string(job.id());
     const auto& headers = job.headers();
     auto line = fmt::format(
@@ -100,8 +103,37 @@ std::string batch_line(const ShellHandler::Payload& payload, const Delivery& job
         is_valid_json(headers) ? compact_json(headers) : quote_json(headers));
     if (!job.kind().empty()) line += R"(,"kind":)" + quote_json(job.kind());
     if (const auto& key = job.partition_key()) line += R"(,"partition_key":)" + quote_json(*key);
-    if (is_row) return line + R"(,"row":)" + payload.value() + "}\n";
+    if (options.with_parents) line += ',' + parents_json_member(job);
+    if (options.row_json) return line + R"(,"row":)" + payload.value() + "}\n";
     return line + R"(,"payload":)" + (payload ? quote_json(*payload) : "null") + "}\n";
+}
+
+// In a batch, the fault may lie with another job, so only a job that ran alone dies at once.
+[[noreturn]] void reject_long_output(std::size_t jobs) {
+    throw JobFailure(
+        fmt::format(
+            "the command's standard output exceeds the limit of 1 MiB for a result{}: print the "
+            "location of large data instead, and log to standard error",
+            jobs > 1 ? ", or of 64 MiB for a batch" : ""),
+        jobs > 1 ? std::nullopt : std::optional(dead_letter()));
+}
+
+// The output is empty, or has a line for each job.
+void set_batch_results(const std::string& output, std::span<const Delivery> jobs) {
+    if (output.empty()) return;
+    const auto count = std::ranges::count(output, '\n') + (output.ends_with('\n') ? 0 : 1);
+    if (count != std::ssize(jobs))
+        throw JobFailure(fmt::format(
+            "the command printed {} lines for {} jobs; if a job of a batch keeps its result, print "
+            "one line for each job or nothing, and log to standard error",
+            count, jobs.size()));
+    std::istringstream lines(output);
+    for (const auto& job : jobs) {
+        std::string line;
+        std::getline(lines, line);
+        if (job.keeps_result() && line.size() > max_value_bytes) reject_long_output(jobs.size());
+        job.set_result(line);
+    }
 }
 
 } // namespace
@@ -110,14 +142,10 @@ std::string batch_line(const ShellHandler::Payload& payload, const Delivery& job
 // commands need no writable folder. Its name cannot be guessed, and is never used again.
 class OutcomeFile {
 public:
-    OutcomeFile() {
-        std::array<unsigned char, 16> random{};
-        if (getentropy(random.data(), random.size()) != 0)
-            throw HandlerNotStarted(
-                "a command cannot be started: the system has no random numbers");
-        path_ = std::filesystem::absolute(writable_folder()) /
-                fmt::format("rowq-outcome.{:02x}", fmt::join(random, ""));
-    }
+    OutcomeFile()
+        : path_(
+              std::filesystem::absolute(writable_folder()) /
+              ("rowq-outcome." + unguessable_name())) {}
     ~OutcomeFile() { unlink(path_.c_str()); }
     OutcomeFile(const OutcomeFile&) = delete;
     OutcomeFile& operator=(const OutcomeFile&) = delete;
@@ -178,18 +206,21 @@ Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) cons
     }
     set_trace_variables(command, std::span(&delivery, 1));
     set_schedule_variables(command, delivery);
-    return run(std::move(command), std::span(&delivery, 1));
+    if (delivery.keeps_result()) command.max_output = max_value_bytes;
+    return run(std::move(command), std::span(&delivery, 1), false);
 }
 
 Outcome ShellHandler::run_batch(
     std::span<const Payload> payloads, std::span<const Delivery> deliveries) const {
     std::string lines;
     for (std::size_t i = 0; i < payloads.size(); ++i)
-        lines += batch_line(payloads[i], deliveries[i], options_.row_json);
+        lines += batch_line(payloads[i], deliveries[i], options_);
     Command command = this->command(std::move(lines), deliveries.front());
     command.environment["ROWQ_JOBS"] = std::to_string(payloads.size());
     set_trace_variables(command, deliveries);
-    return run(std::move(command), deliveries);
+    if (std::ranges::any_of(deliveries, &Delivery::keeps_result))
+        command.max_output = std::min<std::size_t>(deliveries.size(), 64) * (max_value_bytes + 1);
+    return run(std::move(command), deliveries, true);
 }
 
 Command ShellHandler::command(std::string input, const Delivery& first) const {
@@ -202,9 +233,11 @@ Command ShellHandler::command(std::string input, const Delivery& first) const {
 
 // Terminates the command on timeout, after the grace period, if all its jobs may have lost their
 // claims, or if one is cancelled.
-Outcome ShellHandler::run(Command command, std::span<const Delivery> deliveries) const try {
+Outcome ShellHandler::run(
+    Command command, std::span<const Delivery> deliveries, bool is_batch) const try {
     const OutcomeFile outcome_file;
     command.environment["ROWQ_OUTCOME"] = outcome_file.path();
+    const CallServer::Registration calls(calls_, command, deliveries, is_batch);
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto cancelled = [&] { return std::ranges::find_if(deliveries, &Delivery::cancelled); };
     const auto end = run_command(watchdog_, command, [&] {
@@ -214,6 +247,7 @@ Outcome ShellHandler::run(Command command, std::span<const Delivery> deliveries)
         if (!grace_deadline && options_.is_stopping()) grace_deadline = now + options_.grace;
         return grace_deadline && now >= *grace_deadline;
     });
+    if (!end.terminated && !end.timed_out) calls.finish();
     // A command may catch SIGTERM and exit with 0, although it has not done the work. Reading the
     // stop token makes the broker release the other jobs of a batch without using their attempts.
     if (end.terminated && cancelled() != deliveries.end() &&
@@ -226,7 +260,14 @@ Outcome ShellHandler::run(Command command, std::span<const Delivery> deliveries)
     }
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
-    return outcome_of(end, outcome_file);
+    if (end.output_too_long) reject_long_output(deliveries.size());
+    const auto outcome = outcome_of(end, outcome_file);
+    if (outcome != ack()) return outcome;
+    if (is_batch)
+        set_batch_results(end.output, deliveries);
+    else
+        deliveries.front().set_result(end.output);
+    return outcome;
 } catch (const std::system_error& error) {
     if (is_host_failure(error.code())) throw HandlerNotStarted(error.what());
     throw;

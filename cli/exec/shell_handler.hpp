@@ -1,6 +1,7 @@
 // Adapts a shell command as a handler for single jobs or batches.
 #pragma once
 
+#include "exec/call_server.hpp"
 #include "exec/run_command.hpp"
 
 #include <rowq/delivery.hpp>
@@ -27,10 +28,11 @@ public:
         std::chrono::milliseconds grace;   // time from the start of shutdown to SIGTERM
         std::function<bool()> is_stopping; // whether the broker is shutting down
         bool row_json = false;             // each payload is a row as JSON
+        bool with_parents = false;         // the lines of a batch include the results of parents
     };
 
-    ShellHandler(const Watchdog& watchdog, Options options)
-        : watchdog_(watchdog), options_(std::move(options)) {}
+    ShellHandler(const Watchdog& watchdog, CallServer& calls, Options options)
+        : watchdog_(watchdog), calls_(calls), options_(std::move(options)) {}
 
     // Passes the payload on standard input and the metadata in the environment. Throws if the
     // job fails.
@@ -42,11 +44,13 @@ public:
 
 private:
     [[nodiscard]] Command command(std::string input, const Delivery& first) const;
-    [[nodiscard]] Outcome run(Command command, std::span<const Delivery> deliveries) const;
+    [[nodiscard]] Outcome run(
+        Command command, std::span<const Delivery> deliveries, bool is_batch) const;
     [[nodiscard]] Outcome outcome_of(const CommandResult& end, const OutcomeFile& file) const;
     [[nodiscard]] std::string failure_reason(const CommandResult& end) const;
 
     const Watchdog& watchdog_;
+    CallServer& calls_;
     Options options_;
 };
 

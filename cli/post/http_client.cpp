@@ -21,18 +21,18 @@ namespace {
 
 // The state of one request, for libcurl's callbacks.
 struct Transfer {
-    static constexpr std::size_t max_kept_bytes = 1'024;
-    // A response is read to its end so that the connection can be reused, but no further than this.
-    static constexpr std::size_t max_read_bytes = 1U << 20U;
+    // A response is read to its end so that the connection can be reused, unless this much is discarded.
+    static constexpr std::size_t max_discarded_bytes = 1U << 20U;
 
     const std::function<bool()>& should_abort;
+    std::size_t max_body;
     Reply reply = {};
     std::size_t read_bytes = 0;
 
     // Returns the result for libcurl, which ends the transfer unless it is `size`.
     std::size_t count(std::size_t size) {
         read_bytes += size;
-        return read_bytes <= max_read_bytes ? size : 0;
+        return read_bytes <= max_body + max_discarded_bytes ? size : 0;
     }
 
     static std::size_t on_header(char* data, std::size_t, std::size_t size, void* self) try {
@@ -47,7 +47,7 @@ struct Transfer {
     static std::size_t on_body(char* data, std::size_t, std::size_t size, void* self) try {
         auto& transfer = *static_cast<Transfer*>(self);
         auto& body = transfer.reply.body;
-        body.append(data, std::min(size, max_kept_bytes - body.size()));
+        body.append(data, std::min(size, transfer.max_body - body.size()));
         return transfer.count(size);
     } catch (const std::bad_alloc&) {
         return 0;
@@ -170,9 +170,9 @@ HttpClient::Handle HttpClient::take_handle() {
 
 // Once the status has arrived, it stands, even if reading the rest of the response fails.
 Reply HttpClient::post(
-    std::span<const std::string> headers, std::string_view body,
+    std::span<const std::string> headers, std::string_view body, std::size_t max_body,
     const std::function<bool()>& should_abort) {
-    Transfer transfer{should_abort};
+    Transfer transfer{should_abort, max_body};
     std::array<char, CURL_ERROR_SIZE> error{};
     const auto list = curl_list_of(headers);
     auto handle = take_handle();
@@ -193,8 +193,8 @@ Reply HttpClient::post(
 
     Reply& reply = transfer.reply;
     curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &reply.status);
-    if (reply.status < 200) {
-        reply.status = 0;
+    if (reply.status < 200) reply.status = 0;
+    if (reply.status == 0 || code != CURLE_OK) {
         reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
         reply.error = error[0] != '\0'   ? error.data()
                       : code != CURLE_OK ? curl_easy_strerror(code)

@@ -16,8 +16,8 @@ namespace rowq::cli::post {
 struct Reply {
     long status = 0;              // 0 if no final status arrived
     std::string retry_after = {}; // the header's value
-    std::string body = {};        // only its start
-    std::string error = {};       // why there is no status; never contains credentials
+    std::string body = {};        // at most `max_body` bytes
+    std::string error = {}; // why the response is missing or incomplete; never contains credentials
     bool aborted = false;
 };
 
@@ -36,7 +36,7 @@ public:
 
     // Calls `should_abort` at least once a second; it must not throw.
     [[nodiscard]] Reply post(
-        std::span<const std::string> headers, std::string_view body,
+        std::span<const std::string> headers, std::string_view body, std::size_t max_body,
         const std::function<bool()>& should_abort);
 
     // The credentials in the URL and in libcurl's proxy variables, in each form that may be sent.

@@ -6,6 +6,7 @@
 #include "post/response_rules.hpp"
 
 #include <rowq/text.hpp>
+#include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
 
@@ -20,6 +21,7 @@ namespace rowq::cli::post {
 namespace {
 
 constexpr std::chrono::seconds default_post_timeout{30};
+constexpr std::size_t max_recorded_response = 1'024;
 
 std::chrono::sys_seconds unix_now() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
@@ -129,25 +131,38 @@ std::vector<std::string> PostHandler::secrets_of(std::span<const std::string> he
 Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto headers = headers_of(body, delivery);
-    const auto reply = client_.post(headers, body, [&] {
+    const auto max_body = delivery.keeps_result() ? max_value_bytes + 1 : max_recorded_response;
+    const auto reply = client_.post(headers, body, max_body, [&] {
         if (delivery.maybe_lost() || delivery.cancelled()) return true;
         const auto now = std::chrono::steady_clock::now();
         if (!grace_deadline && config_.is_stopping()) grace_deadline = now + config_.grace;
         return grace_deadline && now >= *grace_deadline;
     });
+    const auto status_class = classify_status(reply.status, retry_statuses_);
+    const bool is_result =
+        reply.status != 0 && status_class == StatusClass::delivered && delivery.keeps_result();
+    if (is_result && reply.body.size() > max_value_bytes)
+        throw JobFailure(
+            "the response exceeds the limit of 1 MiB for a result: return the location of large data instead",
+            dead_letter());
+    const bool is_incomplete = reply.status == 0 || (is_result && !reply.error.empty());
     // Reading the stop token makes the broker release the job without using an attempt, if it is
     // stopping or the lease has expired in an outage.
-    if (reply.aborted && delivery.stop_token().stop_requested())
+    if (is_incomplete && reply.aborted && delivery.stop_token().stop_requested())
         throw std::runtime_error("the request was aborted");
-    if (reply.status == 0)
+    if (is_incomplete)
         throw std::runtime_error(
-            "no HTTP response: " + without_secrets(reply.error, secrets_of(headers)));
+            (is_result ? "incomplete HTTP response: " : "no HTTP response: ") +
+            without_secrets(reply.error, secrets_of(headers)));
 
-    const auto status_class = classify_status(reply.status, retry_statuses_);
-    if (status_class == StatusClass::delivered) return ack();
+    if (status_class == StatusClass::delivered) {
+        delivery.set_result(reply.body);
+        return ack();
+    }
     // The body may quote the payload, so it goes into the job's row but not into the log.
     const auto reason = fmt::format("HTTP status {}", reply.status);
-    const auto answer = printable(without_secrets(reply.body, secrets_of(headers)));
+    const auto answer = printable(
+        without_secrets(reply.body.substr(0, max_recorded_response), secrets_of(headers)));
     if (status_class == StatusClass::rejected) throw JobFailure(reason, dead_letter(), answer);
     const auto delay = parse_retry_after(reply.retry_after, unix_now());
     throw JobFailure(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt, answer);

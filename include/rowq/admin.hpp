@@ -7,6 +7,7 @@
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
 #include <rowq/schedule.hpp>
+#include <rowq/workflow_info.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -137,6 +138,21 @@ public:
     /// Returns one job with all its columns, or std::nullopt if there is none.
     [[nodiscard]] std::optional<JobDetails> show(const Id& id) const;
 
+    /// Returns a job's result, steps, waits, group and related jobs, even if its row is gone. Empty
+    /// for a plain or unknown job, and if the control tables are missing or unreadable.
+    /// @param value_bytes How much of each result, step value and event value to read.
+    [[nodiscard]] std::optional<JobWorkflow> workflow(
+        const Id& id, std::size_t value_bytes = 4'096) const;
+
+    /// Returns one page of job groups. Needs the control tables. The time grows with the number of
+    /// members, so a page ends early once its groups have 100,000.
+    /// @param after The last name of the previous page. Default: the first page.
+    /// @param limit 1 to 1,000.
+    [[nodiscard]] GroupPage groups(const std::string& after = {}, std::size_t limit = 100) const;
+
+    /// Returns one job group with some of its jobs, or std::nullopt. Needs the control tables.
+    [[nodiscard]] std::optional<GroupDetails> show_group(const std::string& name) const;
+
     /// Groups dead and retrying jobs by error_fingerprint(), the group that was seen last first.
     /// Reads up to about 10,000 jobs per state. If there are more, counts are lower bounds.
     /// @param filter Its state must be `dead`, `retrying` or empty, which means both.
@@ -207,19 +223,27 @@ public:
     CancelResult delete_job(
         const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
 
+    /// Closes a job group for good, and cancels its unfinished members as by cancel(), 1,000 per
+    /// transaction. Its success callbacks die, and its completion callbacks run. A complete group
+    /// stays as it is. Safe to interrupt and repeat. Needs the control tables.
+    /// @param wait How long to wait for the members in flight, in total.
+    /// @throws Error `not_found` if there is no such group.
+    GroupCancellation cancel_group(
+        const std::string& name, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
     /// @name Actions on many jobs
     /// Each changes at most 1,000 jobs per transaction, skips jobs that are running or locked, and
     /// returns the number of jobs that it changed.
     /// @{
 
     /// Makes retrying jobs due now. They keep their attempt count. Scheduled jobs are included only
-    /// if the filter names their ids or their state.
+    /// if the filter names their ids or their state. Waiting jobs never are.
     std::int64_t retry_now(const JobFilter& filter, const BulkOptions& options = {}) const;
 
-    /// Cancels waiting jobs; see cancel().
+    /// Cancels queued jobs; see cancel().
     std::int64_t cancel_all(const JobFilter& filter, const BulkOptions& options = {}) const;
 
-    /// Moves waiting jobs to the queue `to`. They keep their due times, attempts and history. A
+    /// Moves queued jobs to the queue `to`. They keep their due times, attempts and history. A
     /// unique job is deferred until a worker of that queue finds its key free there.
     std::int64_t move(
         const JobFilter& filter, const std::string& to, const BulkOptions& options = {}) const;
@@ -228,7 +252,7 @@ public:
     std::int64_t delete_all(const JobFilter& filter, const BulkOptions& options = {}) const;
 
     /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
-    /// revived only if the filter names their ids or their state.
+    /// revived only if the filter names their ids or their state. A job that was waiting waits again.
     /// @param to The queue to move them to. Default: the queue in which each one failed.
     std::int64_t redrive(
         const JobFilter& filter = {}, const BulkOptions& options = {},

@@ -3,6 +3,7 @@
 
 #include <rowq/delivery.hpp>
 #include <rowq/detail/handler.hpp>
+#include <rowq/workflow.hpp>
 
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
@@ -37,6 +38,18 @@ inline asio::awaitable<Outcome> acked(asio::awaitable<void> running) {
     co_return ack();
 }
 
+template <ResultValue T>
+asio::awaitable<Outcome> acked_with_result(asio::awaitable<T> running, const Delivery& delivery) {
+    const T value = co_await std::move(running);
+    delivery.set_result(value);
+    co_return ack();
+}
+
+template <class>
+inline constexpr bool awaits_result = false;
+template <ResultValue T>
+inline constexpr bool awaits_result<asio::awaitable<T>> = true;
+
 // Starts the handler's coroutine and owns everything it refers to except the delivery. Type-erased
 // so that the handler's type does not become part of an externally visible coroutine frame.
 using Begin = std::function<asio::awaitable<Outcome>(const Delivery&)>;
@@ -49,6 +62,8 @@ inline asio::awaitable<void> run_coroutine(Begin begin, Delivery delivery) {
     try {
         auto running = begin(delivery);
         outcome = co_await std::move(running);
+    } catch (const Suspended&) {
+        outcome = snooze(std::chrono::seconds(0)); // the job waits, whatever its outcome
     } catch (...) {
         thrown = std::current_exception();
     }
@@ -65,8 +80,8 @@ template <class F, class Job>
     constexpr bool acks = std::is_same_v<Result, asio::awaitable<void>>;
     constexpr bool reads_delivery = takes_after_job<F, const Delivery&>;
     static_assert(
-        acks || std::is_same_v<Result, asio::awaitable<Outcome>>,
-        "a coroutine handler must return asio::awaitable<rowq::Outcome> or asio::awaitable<void>");
+        acks || awaits_result<Result> || std::is_same_v<Result, asio::awaitable<Outcome>>,
+        "a coroutine handler must return an asio::awaitable of rowq::Outcome, void or a result");
     static_assert(
         reads_delivery || takes_after_job<F>,
         "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
@@ -78,6 +93,8 @@ template <class F, class Job>
     };
     if constexpr (acks)
         return acked(call());
+    else if constexpr (awaits_result<Result>)
+        return acked_with_result(call(), delivery);
     else
         return call();
 }
@@ -93,7 +110,7 @@ template <class F, class Job>
 /// @param executor Runs the coroutines. Its threads must keep running until the broker has stopped.
 /// @param handler Takes (T) or (T, const Delivery&), with T by value or const reference. Both
 ///   arguments live until the coroutine finishes. Returns asio::awaitable<Outcome>, or
-///   asio::awaitable<void> to ack.
+///   asio::awaitable<void> to ack, or an awaitable of the job's result, which also acks.
 template <class F>
 [[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {
     using Job = detail::JobTypeOf<F>;

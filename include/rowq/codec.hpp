@@ -94,4 +94,27 @@ struct DefaultCodec<std::span<const std::byte>> {
     }
 };
 
+namespace detail {
+
+// The type as which a T is read back from storage that does not outlive the call.
+template <class T>
+using OwningType = std::conditional_t<
+    std::is_same_v<std::decay_t<T>, std::string_view> ||
+        std::is_same_v<std::decay_t<T>, const char*> || std::is_same_v<std::decay_t<T>, char*>,
+    std::string, std::conditional_t<std::is_same_v<T, std::span<const std::byte>>, Bytes, T>>;
+
+template <class T>
+[[nodiscard]] std::string encoded_bytes(const T& value) {
+    if constexpr (std::is_same_v<OwningType<T>, std::string>) {
+        return std::string(value);
+    } else {
+        Value encoded = DefaultCodec<T>{}.encode(value);
+        if (const auto* bytes = std::get_if<Bytes>(&encoded))
+            return {reinterpret_cast<const char*>(bytes->data()), bytes->size()};
+        return std::get<std::string>(std::move(encoded));
+    }
+}
+
+} // namespace detail
+
 } // namespace rowq

@@ -85,7 +85,7 @@ private:
     detail::StatusCode description_;
 };
 
-/// The status of a waiting job: one value, or up to six, such as `{"available", "retryable"}`.
+/// The status of a queued job: one value, or up to six, such as `{"available", "retryable"}`.
 struct PendingValues {
     /// Copies the values.
     template <std::convertible_to<StatusValue> First, std::convertible_to<StatusValue>... Others>
@@ -100,7 +100,7 @@ struct PendingValues {
 
 /// What a status column contains in each state of a job. rowq ignores rows with any other value.
 struct StatusValues {
-    /// The job is waiting, whether it is new or will be retried.
+    /// The job is queued, whether it is new or will be retried.
     PendingValues pending;
     /// A worker has claimed the job. rowq writes this value only if the table also has a lease
     /// column (Table::locked_at() or Table::locked_until()), which shows when the worker has died.

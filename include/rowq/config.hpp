@@ -39,6 +39,7 @@ struct ROWQ_API Config {
         std::optional<std::string> secret_file = {};    ///< holds the secret that signs requests
         std::optional<std::string> secret_env = {};     ///< the variable that holds that secret
         std::optional<std::string> retry_statuses = {}; ///< such as "409,429,5xx"
+        bool with_parents = false;                      ///< the input includes the parents' results
     };
 
     /// The options that a kind inherits from its subscription, unless it sets them itself.

@@ -106,6 +106,24 @@ public:
     /// True once the job has exceeded Subscription::timeout().
     [[nodiscard]] bool timed_out() const noexcept { return state_->timed_out(); }
 
+    /// True if the job was pushed with PushOptions::keep_result or into a group.
+    [[nodiscard]] ROWQ_API bool keeps_result() const noexcept;
+    /// Sets the result that commits with the job's ack, as returning it from the handler does.
+    /// Does nothing unless keeps_result().
+    /// @param value Text, or a type with a DefaultCodec.
+    /// @throws JobFailure with the outcome dead_letter() if it is encoded as more than 1 MiB.
+    template <class T>
+    void set_result(const T& value) const {
+        if (keeps_result()) set_encoded_result(detail::encoded_bytes(value));
+    }
+    /// Reports how far the job has got. Sends nothing: the latest report goes out with the worker's
+    /// next heartbeat, within a second. May be called from any thread.
+    /// @param fraction Clamped to between 0 and 1.
+    /// @param message Cut to 200 bytes.
+    void set_progress(double fraction, std::string_view message = {}) const {
+        state_->set_progress(fraction, message);
+    }
+
     /// Settles an owned delivery and blocks until the database has committed.
     ///
     /// The delivery is empty afterwards, even on error. A job whose settlement failed is
@@ -152,6 +170,7 @@ private:
 
     [[nodiscard]] detail::DeliveryState& state() const noexcept { return *state_; }
 
+    ROWQ_API void set_encoded_result(std::string value) const;
     void release_if_unsettled() noexcept {
         if (state_) state_->release_unsettled();
         state_.reset();

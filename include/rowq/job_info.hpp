@@ -25,6 +25,7 @@ enum class JobState : std::uint8_t {
     scheduled, ///< not due yet, and no attempt has failed
     /// Not due yet, after a failed attempt. Needs an `attempt`, `errors` or `last_error` column.
     retrying,
+    waiting, ///< for other jobs, a job group, an event or the end of a sleep; see Admin::workflow()
     running, ///< leased, or reported as running by a worker's heartbeat
     done,    ///< finished, in a table that keeps finished jobs
     dead,    ///< failed for good; a redrive revives it
@@ -35,11 +36,12 @@ enum class JobState : std::uint8_t {
 
 /// The states that Admin::stats() counts.
 inline constexpr std::array counted_states{
-    JobState::due,     JobState::deferred, JobState::scheduled, JobState::retrying,
-    JobState::running, JobState::done,     JobState::dead,      JobState::cancelled};
+    JobState::due,      JobState::deferred, JobState::scheduled,
+    JobState::retrying, JobState::waiting,  JobState::running,
+    JobState::done,     JobState::dead,     JobState::cancelled};
 
-/// True for due, deferred, scheduled and retrying jobs.
-[[nodiscard]] constexpr bool is_waiting(JobState state) noexcept {
+/// True for due, deferred, scheduled, retrying and waiting jobs.
+[[nodiscard]] constexpr bool is_queued(JobState state) noexcept {
     return state < JobState::running;
 }
 
@@ -65,14 +67,20 @@ struct RecordedFailure {
     std::string queue = {}; ///< the queue that the job left for a dead-letter queue
 };
 
+/// What a running job last passed to Delivery::set_progress().
+struct JobProgress {
+    double fraction = 0;      ///< from 0 to 1
+    std::string message = {}; ///< untrusted text
+};
+
 /// One job. Fields are empty if the table has no column for them. All text is untrusted.
 struct JobInfo {
     std::optional<Id> id = {};        ///< empty if the id column's value is undecodable
     std::string queue = {};           ///< the queue that the job is in now
     JobState state = JobState::other; ///< at the time of the query
-    /// Counted from 1: the next attempt if the job waits, otherwise the latest.
+    /// Counted from 1: the next attempt if the job is queued, otherwise the latest.
     std::optional<std::int64_t> attempt = {};
-    std::optional<Timestamp> due_at = {};       ///< empty for finished jobs
+    std::optional<Timestamp> due_at = {};       ///< empty for waiting and finished jobs
     std::optional<std::string> payload = {};    ///< may be binary; see JobQuery::payload_bytes
     bool payload_truncated = false;             ///< `payload` is only the beginning
     std::optional<std::string> last_error = {}; ///< the message of the latest failure
@@ -97,6 +105,9 @@ struct JobDetails {
     std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
     std::optional<std::string> unique_key = {};              ///< see Publisher::push_unique()
     std::vector<WorkerProblem> problems = {};                ///< those that concern this job
+    std::optional<JobProgress> progress = {}; ///< of a running job, from its worker's heartbeat
+    /// The `due_at` column, if its value is no due time but marks a job that waits or has died waiting.
+    std::string parked_column = {};
 };
 
 /// A number of jobs. Admin bounds its work on large tables, so a count may be inexact.
@@ -131,6 +142,7 @@ struct QueueStats {
     Count deferred = {};    ///< jobs that wait for their unique keys
     Count scheduled = {};   ///< jobs that are not due yet and have not failed
     Count retrying = {};    ///< jobs that are backing off after a failure
+    Count waiting = {};     ///< jobs that wait for other jobs, a group, an event or a sleep
     /// Empty if neither the rows nor heartbeats show running jobs. They then count as due.
     std::optional<Count> running = {};
     Count done = {};                          ///< finished jobs, if the table keeps them
@@ -201,6 +213,7 @@ struct RunningJob {
     std::string queue = {};    ///< empty if the table has no queue column
     Timestamp started_at = {}; ///< by the database's clock
     bool stuck = false;        ///< ignores its stop token; see Subscription::timeout()
+    std::optional<JobProgress> progress = {}; ///< if reported; with about 200 bytes of its message
 };
 
 /// How the attempts of a subscription have ended since its process started.

@@ -17,6 +17,22 @@
 #include <string_view>
 #include <type_traits>
 
+/// Converts a job's id to and from a JSON number or string, so that a step can return ids.
+template <>
+struct nlohmann::adl_serializer<rowq::Id> {
+    /// Writes a number or a string.
+    template <class Json>
+    static void to_json(Json& value, const rowq::Id& id) {
+        std::visit([&](const auto& one) { value = one; }, id);
+    }
+    /// Throws nlohmann::json::exception for any other type.
+    template <class Json>
+    static void from_json(const Json& value, rowq::Id& id) {
+        id = value.is_string() ? rowq::Id(value.template get<std::string>())
+                               : rowq::Id(value.template get<std::int64_t>());
+    }
+};
+
 namespace rowq {
 
 namespace detail {

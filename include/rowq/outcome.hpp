@@ -32,6 +32,10 @@ public:
     /// Returns the retry delay, which is zero unless the kind is retry_after or snooze.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
+    /// True for the snooze that is reported when a job begins to wait; see Workflow.
+    [[nodiscard]] constexpr bool waits() const noexcept { return delay_ == indefinite; }
+    /// The delay() of such a snooze, which is longer than any other.
+    static constexpr std::chrono::years indefinite{150};
     /// Compares kind and delay.
     friend constexpr bool operator==(const Outcome&, const Outcome&) = default;
 

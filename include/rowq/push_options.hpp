@@ -10,8 +10,12 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace rowq {
+
+/// How long a result is kept if nothing else is asked for, and a job group once it is complete.
+inline constexpr std::chrono::hours default_keep_result{24};
 
 /// Options for a push, as in `push(job, {.delay = 5min})`.
 ///
@@ -43,6 +47,22 @@ struct PushOptions {
     /// The trace that the jobs belong to. It replaces the `traceparent` and `tracestate` of
     /// `headers`. Ignored if it is invalid or the table has no column for it. Default: none.
     TraceContext trace = {};
+
+    // The options below need the control tables and a `headers` column; see <rowq/workflow.hpp>.
+
+    /// Keeps the job's result for this long after its end, at most 100 years, and beyond that while
+    /// another job needs it. Default: not at all, or default_keep_result for a member of a group.
+    std::optional<std::chrono::milliseconds> keep_result = {};
+    /// Up to 1,000 jobs of the same table that must succeed first. If one fails, this job dies, until
+    /// that one is redriven. Requires a `due_at` column and, without `run_anyway`, a dead state. A
+    /// job whose result is not kept causes Error `not_found`. Default: none.
+    std::vector<Id> after = {};
+    /// Like `after`, for a job group: it must be closed, and all its members must succeed.
+    std::optional<std::string> after_group = {};
+    /// Runs the job when `after` and `after_group` have ended, even if they have failed.
+    bool run_anyway = false;
+    /// Adds the job to this job group, which is created if necessary. Default: none.
+    std::optional<std::string> group = {};
 };
 
 /// A job with its own options and queue, for Publisher::push_many().

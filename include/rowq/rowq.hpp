@@ -9,3 +9,4 @@
 #include <rowq/publisher.hpp>
 #include <rowq/receiver.hpp>
 #include <rowq/standard_table.hpp>
+#include <rowq/workflow.hpp>

@@ -117,7 +117,7 @@ public:
 
     /// Sets how long a free worker waits for a batch to fill, from when it first sees a due job.
     ///
-    /// The batch starts early once batch() jobs are due. Waiting jobs are not claimed, so a stop or
+    /// The batch starts early once batch() jobs are due. Until then none is claimed, so a stop or
     /// a crash does not affect them. Requires a batch handler.
     ///
     /// @param max_wait At most 24 h. Default: 0, which runs whatever is due at once.

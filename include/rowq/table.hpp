@@ -367,7 +367,7 @@ public:
         return next;
     }
     /// Like locked_at(column, lease), but an ack does not clear the column or locked_by(), for
-    /// programs that would take such a row for a waiting job. A status() implies this.
+    /// programs that would take such a row for a queued job. A status() implies this.
     [[nodiscard]] constexpr Table locked_at(
         TimeColumn column, std::optional<std::chrono::milliseconds> lease, KeepAfterAck) const {
         Table next = locked_at(column, lease);

@@ -15,7 +15,7 @@ namespace rowq {
 /// What a push does if an unfinished job of its queue, the *existing job*, has the same key.
 enum class OnConflict : std::uint8_t {
     keep, ///< inserts nothing, whether the existing job waits or runs
-    /// Deletes the key's waiting jobs and inserts the new job (debounce). If the existing job runs,
+    /// Deletes the key's queued jobs and inserts the new job (debounce). If the existing job runs,
     /// the new job is deferred until it has ended.
     replace,
     /// Inserts nothing if the existing job waits. If it runs, the new job is deferred.
@@ -44,7 +44,7 @@ struct UniqueJob {
 enum class PushOutcome : std::uint8_t {
     inserted,  ///< the key was free
     duplicate, ///< nothing was inserted
-    replaced,  ///< the new job took the place of a waiting one
+    replaced,  ///< the new job took the place of a queued one
     deferred,  ///< the new job waits for one that is running or being cancelled
 };
 

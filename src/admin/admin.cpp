@@ -9,12 +9,15 @@
 #include "admin/queue_stats.hpp"
 #include "admin/schedules.hpp"
 #include "admin/source.hpp"
+#include "admin/workflows.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "control/job_canceller.hpp"
 #include "preflight/topology.hpp"
 #include "query/bind.hpp"
 #include "sql/settlement.hpp"
+#include "sql/workflow_queries.hpp"
+#include "workflow/resolver.hpp"
 
 #include <rowq/admin.hpp>
 
@@ -57,21 +60,32 @@ void withdraw_requests(const JobTables& tables, const Id& id) {
     }
 }
 
-CancelResult request_and_wait(
+// Updates the result of each job, which stays `requested` if it is in flight for longer than `wait`.
+void request_and_wait(
     const Target& target, const control::JobCanceller& canceller, Effect effect,
-    const control::JobCanceller::Attempt& job, std::chrono::milliseconds wait) {
+    std::span<control::JobCanceller::Attempt> jobs, std::chrono::milliseconds wait) {
     using std::chrono::milliseconds, std::chrono::steady_clock;
     constexpr milliseconds retry_interval{50};
+    if (jobs.empty()) return;
     auto shared = require_shared_state(
         target.database, target.table, "stopping a job that is running or locked");
-    const control::CancelRequest request{
-        format_uuid(as_chars(generate_uuid())), rowq::to_string(job.id), effect, job.fingerprint};
-    shared.add_request(request);
+    std::vector<control::CancelRequest> requests;
+    for (const auto& job : jobs) {
+        requests.push_back(
+            {format_uuid(as_chars(generate_uuid())), rowq::to_string(job.id), effect,
+             job.fingerprint});
+        shared.add_request(requests.back());
+    }
     const auto start = steady_clock::now();
     for (;;) {
         const auto waited = std::chrono::floor<milliseconds>(steady_clock::now() - start);
-        const auto result = canceller.complete(request, shared, target.now + waited);
-        if (result != CancelResult::requested || waited >= wait) return result;
+        bool in_flight = false;
+        for (std::size_t i = 0; i < jobs.size(); ++i) {
+            if (jobs[i].result != CancelResult::requested) continue;
+            jobs[i].result = canceller.complete(requests[i], shared, target.now + waited);
+            in_flight |= jobs[i].result == CancelResult::requested;
+        }
+        if (!in_flight || waited >= wait) return;
         std::this_thread::sleep_for(std::min(retry_interval, wait - waited));
     }
 }
@@ -98,14 +112,15 @@ CancelResult cancel_job(
     const auto view = view_with_job(tables, *id, effect);
     const control::JobCanceller canceller(
         target.database, view, effect, target.database.lock_limits(default_lock_timeout));
-    const auto job = canceller.attempt(*id, 0, target.now);
+    auto job = canceller.attempt(*id, 0, target.now);
     if (job.result != CancelResult::requested) {
         withdraw_requests(tables, job.result == CancelResult::not_found ? *id : job.id);
         return job.result;
     }
 
     // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
-    const auto result = request_and_wait(target, canceller, effect, job, wait);
+    request_and_wait(target, canceller, effect, {&job, 1}, wait);
+    const auto result = job.result;
     if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
         return CancelResult::cancelled;
     if (result != CancelResult::not_found) return result;
@@ -136,16 +151,19 @@ public:
     }
 
     std::int64_t retry_now() {
+        if (filter_.state == JobState::waiting)
+            throw tables_.invalid(
+                "waiting jobs cannot be retried, because they must not run before their waits have ended");
         require_state(
             "retried (a redrive revives dead ones)", {JobState::retrying, JobState::scheduled});
         select_by_default(JobState::retrying);
         if (!tables_.target().table.has(Role::due_at))
-            throw tables_.invalid("the table has no due_at column, so every waiting job is due");
+            throw tables_.invalid("the table has no due_at column, so every queued job is due");
         return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
     }
 
     std::int64_t cancel() {
-        require_waiting("cancelled in bulk");
+        require_queued("cancelled in bulk");
         const Target& target = tables_.target();
         const auto failure = query::failure_record(
             target.table, sql::failure_limits(target.table_sql()),
@@ -155,7 +173,7 @@ public:
     }
 
     std::int64_t move(const std::string& to) {
-        require_waiting("moved (a redrive moves dead ones)");
+        require_queued("moved (a redrive moves dead ones)");
         check_destination(to);
         return run(
             [&](const sql::JobView& view) { return sql::move_statements(view, filter_, to); });
@@ -229,9 +247,10 @@ private:
             fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
     }
 
-    void require_waiting(std::string_view action) const {
+    void require_queued(std::string_view action) const {
         require_state(
-            action, {JobState::due, JobState::deferred, JobState::scheduled, JobState::retrying});
+            action, {JobState::due, JobState::deferred, JobState::scheduled, JobState::retrying,
+                     JobState::waiting});
     }
 
     // Jobs that are named by id may be in any state that the action applies to.
@@ -273,6 +292,82 @@ private:
     JobFilter filter_;                   // without its ids
     std::optional<std::vector<Id>> ids_; // empty: the filter names only impossible ids
     query::Inputs inputs_;
+};
+
+// Implements Admin::cancel_group(). The queued members come first, or workers would only replace the
+// running ones by them.
+class GroupCanceller {
+public:
+    explicit GroupCanceller(const Source& source) : source_(source) {}
+
+    GroupCancellation cancel(const std::string& name, std::chrono::milliseconds wait) {
+        store_.check_name("a job group", name);
+        if (const auto group = store_.group(name); group.complete() && !group.cancelled) return {};
+        store_.write(store_.close_group(name, ResultState::cancelled));
+        workflow::Names members;
+        for (const auto& scope :
+             store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
+            members.push_back(as_text(scope).value_or(""));
+        cancel_in_flight(cancel_queued(members), wait);
+        // Reading a promise makes it agree with its job's row.
+        workflow::for_each_page(members, [&](auto page) {
+            static_cast<void>(store_.promises({page.begin(), page.end()}));
+        });
+        workflow::resolve_now(store_, {.scopes = {sql::scope::of(sql::scope::group, name)}});
+        source_.wake();
+        return result_;
+    }
+
+private:
+    // Returns the members that are still unfinished.
+    std::vector<Id> cancel_queued(std::span<const std::string> members) {
+        constexpr std::size_t members_per_action = 5'000;
+        std::vector<Id> skipped;
+        while (!members.empty()) {
+            workflow::Names jobs;
+            for (const auto& scope : members.first(std::min(members.size(), members_per_action)))
+                jobs.push_back(sql::scope::subject(scope));
+            members = members.subspan(jobs.size());
+            const auto count =
+                BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
+            result_.cancelled += count;
+            if (count == std::ssize(jobs)) continue;
+            for (const auto& [job, row] : store_.jobs(jobs)) {
+                if (!is_finished(row.state)) skipped.push_back(row.id);
+            }
+        }
+        return skipped;
+    }
+
+    void cancel_in_flight(const std::vector<Id>& ids, std::chrono::milliseconds wait) {
+        const sql::JobView view{target_.table_sql()};
+        const auto effect = sql::cancel_effect(target_.table);
+        const control::JobCanceller canceller(
+            target_.database, view, effect, target_.database.lock_limits(default_lock_timeout));
+        std::vector<control::JobCanceller::Attempt> jobs;
+        for (const auto& id : ids) {
+            auto job = canceller.look(id, 0, target_.now);
+            if (job.result == CancelResult::finished || job.result == CancelResult::not_found)
+                continue;
+            job.result = CancelResult::requested;
+            jobs.push_back(std::move(job));
+        }
+        request_and_wait(target_, canceller, effect, jobs, wait);
+        workflow::Names ended;
+        for (const auto& job : jobs) {
+            if (job.result != CancelResult::requested)
+                ended.push_back(sql::scope::of(sql::scope::job, rowq::to_string(job.id)));
+        }
+        result_.requested = std::ssize(jobs) - std::ssize(ended);
+        for (const auto& [scope, promise] : store_.promises(ended)) {
+            if (promise.state != ResultState::done) ++result_.cancelled;
+        }
+    }
+
+    const Source& source_;
+    const Target target_ = source_.open();
+    workflow::Store store_{target_.connection, clock_at(target_), {}, target_.table};
+    GroupCancellation result_;
 };
 
 [[noreturn]] void reject_argument(const TableSpec& table, std::string_view text) {
@@ -351,6 +446,25 @@ std::optional<JobDetails> Admin::show(const Id& id) const {
 
 std::vector<ErrorGroup> Admin::error_groups(const JobFilter& filter) const {
     return admin::error_groups(admin::JobTables(source_->open()), filter);
+}
+
+// Workflows.
+
+std::optional<JobWorkflow> Admin::workflow(const Id& id, std::size_t value_bytes) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).workflow_of(id, value_bytes);
+}
+
+GroupPage Admin::groups(const std::string& after, std::size_t limit) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).groups(after, limit);
+}
+
+std::optional<GroupDetails> Admin::show_group(const std::string& name) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).show_group(name);
+}
+
+GroupCancellation Admin::cancel_group(
+    const std::string& name, std::chrono::milliseconds wait) const {
+    return admin::GroupCanceller(*source_).cancel(name, wait);
 }
 
 // Actions on many jobs.

@@ -179,7 +179,7 @@ std::int64_t BulkChange::change_batch(
         for (auto& [destination, group] : by_destination) {
             // A job may have failed again, for another cause, before its row was locked.
             group = in_error_group(view, std::move(group), &transaction);
-            if (statements.changes_waiting_jobs)
+            if (statements.changes_queued_jobs)
                 group = guard.unclaimed(transaction, group, inputs_.now);
             if (group.empty()) continue;
             const auto& steps = destination.empty() ? statements.change : statements.move;

@@ -58,7 +58,8 @@ JobInfo read_job_info(
     job.id = query::decode_id(statement, row[0]);
     job.queue = as_text(row[1]).value_or("");
     job.state = read_job_state(row[2]).value_or(JobState::other);
-    if (!is_finished(job.state)) job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
+    if (!is_finished(job.state) && !is_parked_value(view.t.table, row[4]))
+        job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
     job.payload = as_text(row[5]);
     job.errors = read_failure_history(row[7]);
     if (auto error = as_text(row[6]); error && !error->empty())
@@ -74,19 +75,6 @@ JobInfo read_job_info(
             job.worker = found->second.worker;
     }
     return job;
-}
-
-// Cuts before a UTF-8 character instead of inside it.
-void truncate_payload(JobInfo& job, std::size_t bytes) {
-    if (!job.payload || job.payload->size() <= bytes) return;
-    std::string& payload = *job.payload;
-    const auto continues = [&](std::size_t at) {
-        return (static_cast<unsigned char>(payload[at]) & 0xC0U) == 0x80U;
-    };
-    std::size_t size = bytes;
-    while (size > 0 && bytes - size < 3 && continues(size)) --size;
-    payload.resize(is_utf8(std::string_view(payload).substr(0, size)) ? size : bytes);
-    job.payload_truncated = true;
 }
 
 struct ListStep {
@@ -282,6 +270,18 @@ private:
 
 } // namespace
 
+bool truncate_value(std::optional<std::string>& value, std::size_t bytes) {
+    if (!value || value->size() <= bytes) return false;
+    std::string& text = *value;
+    const auto continues = [&](std::size_t at) {
+        return (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
+    };
+    std::size_t size = bytes;
+    while (size > 0 && bytes - size < 3 && continues(size)) --size;
+    text.resize(is_utf8(std::string_view(text).substr(0, size)) ? size : bytes);
+    return true;
+}
+
 std::multimap<Id, JobInfo> read_job_infos(
     const JobTables& tables, const sql::JobView& view, const JobFilter& filter,
     std::size_t payload_bytes) {
@@ -292,7 +292,7 @@ std::multimap<Id, JobInfo> read_job_infos(
     std::multimap<Id, JobInfo> jobs;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         auto job = read_job_info(tables, view, statement, result.row(i));
-        truncate_payload(job, bytes);
+        job.payload_truncated = truncate_value(job.payload, bytes);
         if (auto id = job.id) jobs.emplace(std::move(*id), std::move(job));
     }
     return jobs;
@@ -310,6 +310,8 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
         for (const auto& column : view.t.catalog.columns) {
             Value value = std::move(result.at(0, position++));
             if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
+            if (&column == view.t.find(Role::due_at) && is_parked_value(view.t.table, value))
+                details.parked_column = column.name;
             if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
             if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
                 value = rowq::to_string(*details.job.id);
@@ -317,6 +319,9 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
         }
         details.problems = tables.live().problems_of(details.job);
         if (is_finished(details.job.state)) return details;
+        const auto running = tables.live().running.find(details.job.id.value_or(id));
+        if (details.job.state == JobState::running && running != tables.live().running.end())
+            details.progress = running->second.job.progress;
         if (auto reason = read_only_reason(tables); !reason.empty())
             details.problems.push_back({"read_only", std::move(reason)});
         return details;

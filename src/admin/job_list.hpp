@@ -7,6 +7,9 @@
 
 namespace rowq::detail::admin {
 
+// Cuts before a UTF-8 character instead of inside it. Returns whether the value was longer.
+bool truncate_value(std::optional<std::string>& value, std::size_t bytes);
+
 // Reads jobs by id.
 // Returns those of the filter's ids that exist and meet its other conditions.
 [[nodiscard]] std::multimap<Id, JobInfo> read_job_infos(

@@ -27,7 +27,7 @@ std::vector<WorkerProblem> LiveState::problems_of(const JobInfo& job) const {
     for (const auto& worker : workers) {
         bool would_claim = false;
         for (const auto& subscription : worker.subscriptions) {
-            if (!is_waiting(job.state) || !subscription.serves(job.queue)) continue;
+            if (!is_queued(job.state) || !subscription.serves(job.queue)) continue;
             would_claim = true;
             if (!subscription.error.empty())
                 add({"claims_failing", subscription.error, job.queue, {}, worker.name});
@@ -186,6 +186,11 @@ TableInfo table_info(const JobTables& tables) {
         .has_kinds = table.has(Role::kind),
         .has_unique_keys = table.has(Role::unique_key),
         .read_only_reason = read_only_reason(tables)};
+}
+
+bool is_parked_value(const TableSpec& table, const Value& due_at) {
+    const auto time = table.time(Role::due_at).decode(due_at);
+    return time >= parked_time && time <= parked_time_end;
 }
 
 std::optional<JobState> read_job_state(const Value& value) {

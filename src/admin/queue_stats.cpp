@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <map>
 #include <set>
 #include <tuple>
@@ -90,6 +91,9 @@ private:
         std::int64_t limit = first_limit;
         db::Result result = {};
 
+        [[nodiscard]] bool may_hold(JobState state) const {
+            return std::ranges::count(states, state) > 0;
+        }
         [[nodiscard]] bool has_one_queue() const { return scan->by_queue && !range.prefix.empty(); }
     };
 
@@ -158,6 +162,7 @@ private:
         const Value now = view_.t.table.time(Role::due_at).encode(tables_.target().now);
         auto past = scan.states, future = scan.states;
         std::erase(past, JobState::scheduled);
+        std::erase(past, JobState::waiting);
         std::erase(future, JobState::due);
         std::erase(future, JobState::running);
         for (const auto& group : groups) {
@@ -204,14 +209,41 @@ private:
         return groups;
     }
 
+    // Divides each large part of delayed jobs into the waiting ones and those before and after them,
+    // so that neither state hides the other. Returns the parts that have to be read.
+    std::vector<Part*> split_off_waiting(const std::vector<Part*>& parts) {
+        std::vector<Part*> unread;
+        for (Part* part : parts) {
+            if (!is_capped(*part) || !part->may_hold(JobState::waiting) ||
+                part->may_hold(JobState::due))
+                continue;
+            const auto encoding = view_.t.table.time(Role::due_at);
+            const Value from = encoding.encode(before_parked_time),
+                        to = encoding.encode(parked_time_end);
+            const auto& prefix = part->range.prefix;
+            Part waiting{part->scan, {prefix, Test::within, {from, to}}, part->states};
+            std::erase(waiting.states, JobState::scheduled);
+            std::erase(part->states, JobState::waiting);
+            Part later{part->scan, {prefix, Test::above, {to}}, part->states};
+            part->range.test = Test::within;
+            part->range.operands.push_back(from);
+            unread.insert(
+                unread.end(), {part, &parts_.emplace_back(std::move(waiting)),
+                               &parts_.emplace_back(std::move(later))});
+        }
+        return unread;
+    }
+
     // Counts a little of every part first, so that the large ones can share the remaining work.
     void count_parts() {
         std::vector<Part*> parts;
         for (auto& part : parts_) parts.push_back(&part);
         read_parts(parts);
-        std::erase_if(parts, [](const Part* part) {
-            return part->limit != first_limit || !is_capped(*part);
-        });
+        read_parts(split_off_waiting(parts));
+        parts.clear();
+        for (auto& part : parts_) {
+            if (part.limit == first_limit && is_capped(part)) parts.push_back(&part);
+        }
         if (parts.empty()) return;
         const auto limit = std::min(small_scan_rows, second_rows / std::ssize(parts));
         if (limit < 20 * first_limit) return; // too many parts to gain much
@@ -232,10 +264,9 @@ private:
 
     // Raises the count of a part that has more than `rows` rows, if the index alone tells their
     // state. That is several times cheaper than reading them. Running jobs come first in claim
-    // order, so the rows after a run of waiting jobs are waiting too.
+    // order, so the rows after a run of queued jobs are queued too.
     bool extend_count(Part& part, std::int64_t rows) const {
-        const bool mixed = std::ranges::count(part.states, JobState::due) > 0 &&
-                           std::ranges::count(part.states, JobState::scheduled) > 0;
+        const bool mixed = part.may_hold(JobState::due) && part.may_hold(JobState::scheduled);
         const bool one_queue = part.has_one_queue() || !view_.t.has(Role::queue);
         if (mixed || !one_queue || !part.scan->member.empty() || !view_.t.table.condition().empty())
             return false;
@@ -339,10 +370,11 @@ private:
 
     void mark_inexact(
         const std::string& queue, const sql::JobScan& scan, std::vector<JobState> states) {
-        // Waiting jobs are dead in the dead-letter queue, and only there.
+        // Queued jobs are dead in the dead-letter queue, and only there.
         if (!view_.dead_letter_queue.empty() && queue == view_.dead_letter_queue) {
             std::erase(states, JobState::due);
             std::erase(states, JobState::scheduled);
+            std::erase(states, JobState::waiting);
         } else if (scan.index != nullptr && scan.may_hold(JobState::due)) {
             std::erase(states, JobState::dead);
         }
@@ -372,7 +404,7 @@ private:
     const JobTables& tables_;
     const sql::JobView& view_;
     const std::vector<std::string> known_;
-    std::vector<Part> parts_;
+    std::deque<Part> parts_;
     JobCounts counts_;
 };
 
@@ -422,6 +454,7 @@ QueueStats stats_of_queue(
         .deferred = counts[JobState::deferred],
         .scheduled = counts[JobState::scheduled],
         .retrying = counts[JobState::retrying],
+        .waiting = counts[JobState::waiting],
         .done = counts[JobState::done],
         .dead = counts[JobState::dead],
         .cancelled = counts[JobState::cancelled],
@@ -494,6 +527,7 @@ std::optional<Count> QueueStats::count(JobState state) const noexcept {
     case JobState::deferred: return deferred;
     case JobState::scheduled: return scheduled;
     case JobState::retrying: return retrying;
+    case JobState::waiting: return waiting;
     case JobState::running: return running;
     case JobState::done: return done;
     case JobState::dead: return dead;

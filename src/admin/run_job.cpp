@@ -3,6 +3,7 @@
 #include "admin/explain/explain.hpp"
 #include "broker/broker_core.hpp"
 #include "broker/signal_guard.hpp"
+#include "claim/schema_tracker.hpp"
 #include "sql/cancel.hpp"
 
 #include <fmt/format.h>
@@ -40,8 +41,9 @@ bool prevents_claim(const Reason& reason) {
         "cancel_requested", "self_deadlock",    "stuck",           "running",
         "leased",           "deferred",         "paused",          "concurrency_limited",
         "rate_limited",     "table_locked",     "database_locked", "row_locked",
-        "key_held",         "behind_fifo_head", "read_only",       "claim_rejected"};
-    return std::ranges::count(obstacles, reason.code) > 0;
+        "key_held",         "behind_fifo_head", "read_only",       "claim_rejected",
+        "sleeping"};
+    return std::ranges::count(obstacles, reason.code) > 0 || reason.code.starts_with("waiting");
 }
 
 std::string not_run_text(const Reason& reason) {
@@ -51,7 +53,8 @@ std::string not_run_text(const Reason& reason) {
 
 // A job that is missing, finished or outside the queue is not worth waiting for.
 void require_unfinished(const Explanation& found) {
-    constexpr std::array ended{"done", "dead", "cancelled", "excluded_by_status", "no_queue"};
+    constexpr std::array ended{
+        "done", "dead", "parent_failed", "cancelled", "excluded_by_status", "no_queue"};
     const Reason& reason = found.reasons.front();
     if (found.job ? std::ranges::count(ended, reason.code) > 0 : reason.code != "table_locked")
         throw Error(ErrorCode::not_found, not_run_text(reason));
@@ -64,7 +67,8 @@ bool needs_due_time(const Explanation& found, const TableSpec& table) {
 }
 
 void make_due(const claim::Queue& queue) {
-    const auto statement = sql::make_due({queue.dialect, queue.table});
+    const sql::Catalog catalog = queue.schema->catalog();
+    const auto statement = sql::make_due({queue.dialect, queue.table, catalog});
     query::run_in(queue.database, {})(
         query::bind(statement, {.now = queue.clock.now(), .id = queue.table.only_job().value()}));
 }

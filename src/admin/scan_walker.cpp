@@ -80,7 +80,7 @@ using KeyTest = sql::KeyRange::Test;
 constexpr std::int64_t min_window = 16;
 constexpr std::int64_t max_window = 4'000;
 constexpr std::int64_t queues_per_window = 500;
-// Claims take jobs in order, so leases are not expected behind this many waiting jobs.
+// Claims take jobs in order, so leases are not expected behind this many queued jobs.
 constexpr std::size_t max_lease_depth = 1'000;
 
 // The columns of sql::select_job_keys().
@@ -275,7 +275,8 @@ void ScanWalker::name_queues() {
 
 // Moves past the rows after the last of `rows` that cannot be in the wanted state, if there are any.
 bool ScanWalker::skip_ahead(const db::Result& rows) {
-    if (state_ != JobState::due && state_ != JobState::scheduled && state_ != JobState::running)
+    if (state_ != JobState::due && state_ != JobState::scheduled && state_ != JobState::waiting &&
+        state_ != JobState::running)
         return false;
     const std::size_t last = rows.rows() - 1;
     if (scan_.by_queue && state_ != JobState::running && !view_.dead_letter_queue.empty() &&
@@ -297,10 +298,18 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         return walked_key_of(rows, rows.rows() - max_lease_depth, group.size()) == group;
     };
 
-    if (state_ == JobState::scheduled) {
-        if (future) return false;
-        if (!(undated && nulls_follow))
-            group.push_back(view_.t.table.time(Role::due_at).encode(tables_.target().now));
+    if (state_ == JobState::scheduled || state_ == JobState::waiting) {
+        const auto encoding = view_.t.table.time(Role::due_at);
+        Timestamp after = tables_.target().now;
+        if (state_ == JobState::waiting)
+            after = before_parked_time;
+        else if (read_job_state(rows.at(last, walked_state)) == JobState::waiting)
+            after = parked_time_end;
+        else if (future)
+            return false;
+        const auto due = encoding.decode(rows.at(last, walked_key + group.size()));
+        if (future && (!due || due > after || scan_.key.at(group.size()).descending)) return false;
+        if (!(undated && nulls_follow)) group.push_back(encoding.encode(after));
     } else if (state_ == JobState::running ? !is_deep_backlog() : !future) {
         return false;
     } else if (nulls_follow && !undated) {

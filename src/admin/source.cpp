@@ -1,13 +1,11 @@
 #include "admin/source.hpp"
 
-#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/open_queue.hpp"
 #include "control/registry.hpp"
 #include "notify/notifier.hpp"
 #include "preflight/config_checks.hpp"
 #include "query/bind.hpp"
-#include "sql/column_types.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -56,27 +54,7 @@ void Source::wake() const {
 }
 
 std::optional<Id> canonical_id(const Target& target, const Id& id) {
-    const auto text = rowq::to_string(id);
-    if (!is_text_id(text)) return std::nullopt;
-    const auto* column = target.table_sql().find(Role::id);
-    if (target.table.has_binary_ids() || (column != nullptr && column->type == "uuid")) {
-        const auto bytes = parse_uuid(text);
-        if (!bytes || (!target.table.has_binary_ids() && bytes->size() != uuid_size))
-            return std::nullopt;
-        return format_uuid(as_chars(*bytes));
-    }
-    if (column == nullptr || !sql::is_integer(*column)) return text;
-    if (const auto number = parse_number<std::int64_t>(text)) {
-        // PostgreSQL rejects a parameter that does not fit the column's type.
-        const bool overflows =
-            (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
-            (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
-        if (overflows && target.database.kind() == db::Kind::postgres) return std::nullopt;
-        return *number;
-    }
-    if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)
-        return text;
-    return std::nullopt;
+    return query::canonical_id(target.table_sql(), id);
 }
 
 namespace {

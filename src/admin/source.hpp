@@ -60,8 +60,7 @@ private:
     AdminOptions options_;
 };
 
-// Converts an id that a user gave, possibly as text, to the form in which rowq reads it from the id
-// column. Empty if no row can have that id, as with "7b" for an integer column.
+// See query::canonical_id().
 [[nodiscard]] std::optional<Id> canonical_id(const Target& target, const Id& id);
 
 // Checks a table description against the database before an administrative command uses it.

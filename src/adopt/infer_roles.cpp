@@ -429,7 +429,10 @@ private:
         const bool counts = c.hints({"attempt", "tries", "retr", "error", "fail"});
         ask_about(
             c, "Does the number in {} count attempts, or decide whether a job may run?",
-            counts ? "A count alone keeps no job from running: if it should, add a where." : "");
+            counts && is_limit
+                ? "A where on a limit leaves exhausted jobs pending, unless max_attempts is no higher."
+            : counts ? "A count alone keeps no job from running: if it should, add a where."
+                     : "");
         offer(attempt_role(c), counts && !is_limit);
         offer(role_for("priority", c));
         const auto likely = likely_settings(proposal_);

@@ -74,6 +74,10 @@ std::vector<std::string> map_labels(
     if (!unclear.empty())
         doubts.push_back(
             "Check the meaning of " + shortened(sql::joined(unclear, ", "), 200) + ".");
+    if (pending.size() > 1)
+        doubts.push_back(
+            "If another program moves due jobs to " + pending.front() +
+            ", list only that as pending, or it may revive jobs that rowq has finished.");
     if (found[Meaning::waiting].empty()) doubts.emplace_back("No value for pending was found.");
     if (found[Meaning::done].empty()) doubts.emplace_back("No value for done was found.");
     if (column.initial && meaning_of(*column.initial) != Meaning::waiting)

@@ -201,6 +201,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
     consume::SharedPools& pools) try {
     config.policies = {config.table, *config.options, config.handler, options_.middleware};
+    config.attach = component_->attach_to(config);
     TableSpec claimed = config.table;
     claimed.set_attempt_limits(config.policies.attempt_limits());
     claimed.claim_kinds(config.policies.claimed_kinds());
@@ -293,6 +294,7 @@ void BrokerCore::start() {
     for (auto& agent : agents_) agent.start();
     for (auto& runner : schedules_.runners()) runner.service().start();
     for (auto& service : key_upkeep_) service.start();
+    for (auto* service : component_->services()) service->start();
     if (retention_->has_work()) retention_->service().start();
 }
 
@@ -302,10 +304,17 @@ void BrokerCore::add_connections(std::size_t count) {
 
 // The pool grows by the connections that services can occupy, so that blocked services take none
 // from each other, or from settlements and lease renewals.
+void BrokerCore::add_service_connections(std::size_t count) {
+    if (database_->pool() != nullptr) add_connections(count);
+}
+
+bool BrokerCore::has_control_tables(std::string_view table) const {
+    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+    return agent != agents_.end() && agent->has_control_tables();
+}
+
 void BrokerCore::open_services(const broker::Consumers& consumers) try {
-    const auto grow_pool = [this](std::size_t count) {
-        if (database_->pool() != nullptr) add_connections(count);
-    };
+    const auto grow_pool = [this](std::size_t count) { add_service_connections(count); };
     if (retention_.emplace(runtime_, consumers).has_work()) grow_pool(1);
     key_upkeep_.clear();
     for (const auto& consumer : consumers) {
@@ -345,8 +354,10 @@ void BrokerCore::stop_services() {
     const auto deadline = runtime::Time::clock::now() + std::chrono::seconds(1);
     std::vector<std::future<void>> signed_off;
     for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
+    for (auto* service : component_->services()) service->request_stop();
     bool ended = retention_->service().wait(deadline);
     for (const auto& service : key_upkeep_) ended = ended && service.wait(deadline);
+    for (const auto* service : component_->services()) ended = ended && service->wait(deadline);
     for (const auto& one : signed_off)
         ended = ended && one.wait_until(deadline) == std::future_status::ready;
     if (!ended) database_->set_shutdown_deadline(deadline);
@@ -354,6 +365,7 @@ void BrokerCore::stop_services() {
     for (auto& agent : agents_) agent.stop();
     retention_->service().stop();
     for (auto& service : key_upkeep_) service.stop();
+    for (auto* service : component_->services()) service->stop();
     for (auto& runner : schedules_.runners()) runner.service().stop();
 }
 
@@ -438,6 +450,7 @@ bool BrokerCore::is_quiet() const {
         if (!since) return false;
         first.push_back(*since);
     }
+    component_->catch_up();
     return std::ranges::equal(consumers_, first, [](const auto& consumer, auto since) {
         return consumer->quiet_epoch() == since;
     });

@@ -30,6 +30,22 @@
 
 namespace rowq::detail {
 
+namespace broker {
+
+// A feature that is built on the core, which knows it only through this interface.
+class Component {
+public:
+    virtual ~Component() = default;
+    // Called when a subscription is checked or started.
+    [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
+    // The broker starts these with its own, and stops them after the last settlement.
+    [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
+    // Does the services' work on the calling thread.
+    virtual void catch_up() = 0;
+};
+
+} // namespace broker
+
 class BrokerCore {
 public:
     BrokerCore(std::string_view url, const BrokerConfig& options);
@@ -58,6 +74,14 @@ public:
     void keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer);
     [[nodiscard]] const broker::Consumers& consumers() const noexcept { return consumers_; }
     [[nodiscard]] const EventFd& stop_requested() const noexcept { return stop_requested_; }
+
+    // For the component. set_component() must be the first call.
+    void set_component(std::unique_ptr<broker::Component> component) {
+        component_ = std::move(component);
+    }
+    [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
+    [[nodiscard]] bool has_control_tables(std::string_view table) const; // after start()
+    void add_service_connections(std::size_t count);
 
     // Resources that publishers share with the broker.
     [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
@@ -108,6 +132,7 @@ private:
     broker::BrokerSchedules schedules_;
     std::list<runtime::Service> timeouts_, key_upkeep_;
     std::optional<broker::Retention> retention_;
+    std::unique_ptr<broker::Component> component_;
     runtime::Service stopper_; // performs a stop() that a callback asked for
 };
 

@@ -50,10 +50,14 @@ std::shared_ptr<Observer> log_observer(LogFormat format) {
 
 namespace {
 
+std::string_view outcome_code(Outcome outcome) {
+    return outcome.waits() ? "waiting" : to_string(outcome.kind());
+}
+
 std::string_view outcome_name(const std::optional<Outcome>& outcome) {
     if (!outcome) return "nothing";
     if (outcome->kind() == Outcome::Kind::retry_after) return "delayed retry";
-    return outcome == dead_letter() ? "dead letter" : to_string(outcome->kind());
+    return outcome == dead_letter() ? "dead letter" : outcome_code(*outcome);
 }
 
 // Such as "job 7 (email)".
@@ -69,7 +73,7 @@ std::string describe_routine_event(const Event& event) {
     if (event.job_id != nullptr)
         text += fmt::format(" {} attempt {}", job_name(event), event.attempt);
     if (event.count > 0) text += fmt::format(" {}", event.count);
-    if (event.outcome) text += fmt::format(" {}", to_string(event.outcome->kind()));
+    if (event.outcome) text += fmt::format(" {}", outcome_code(*event.outcome));
     if (!event.text.empty()) text += fmt::format(": {}", event.text);
     return text;
 }
@@ -93,6 +97,7 @@ std::string describe_event(const Event& event) {
         return fmt::format(
             "{} cannot be decoded: {} (outcome: {})", job, event.text, outcome_name(event.outcome));
     case Event::Kind::settled:
+        if (event.outcome && event.outcome->waits()) return job + " is waiting";
         return event.outcome == drop()
                    ? fmt::format("{} was dropped on attempt {}", job, event.attempt)
                    : describe_routine_event(event);
@@ -132,7 +137,7 @@ detail::JsonMembers event_members(const Event& event) {
     if (event.attempt > 0) members.push_back({"attempt", std::to_string(event.attempt)});
     if (event.count > 0) members.push_back({"count", std::to_string(event.count)});
     if (event.outcome)
-        members.push_back({"outcome", detail::quote_json(to_string(event.outcome->kind()))});
+        members.push_back({"outcome", detail::quote_json(outcome_code(*event.outcome))});
     if (!event.text.empty()) members.push_back({"text", detail::quote_json(event.text)});
     const auto add_time = [&](const char* name, std::optional<std::chrono::microseconds> time) {
         if (time)

@@ -175,7 +175,8 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;
         const auto& queue = described.all_queues ? job.content.queue : described.queue;
-        described.running.push_back({job.id(), queue, as_wall_time(job.started_at()), job.stuck()});
+        described.running.push_back(
+            {job.id(), queue, as_wall_time(job.started_at()), job.stuck(), job.progress()});
     }
     std::ranges::sort(described.running, {}, &RunningJob::started_at);
     if (described.running.size() > max_running) described.running.resize(max_running);
@@ -385,7 +386,7 @@ void TableAgent::complete(
         return tables.remove_request(request.id);
     if (job.result == CancelResult::finished) owner = &probe_;
     if (owner == nullptr) return;
-    canceller_of(*owner, request.effect)->complete(request, tables, now, owner->config().effects);
+    canceller_of(*owner, request.effect)->complete(request, tables, now);
 }
 
 // Sends one if its interval has passed, jobs are running or the status has changed.
@@ -465,12 +466,8 @@ bool TableAgent::attempt(
     try {
         work(*tables);
     } catch (const Error& error) {
-        const auto cause = error.cause();
-        if (error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
-            error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
-            cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available)
-            return true;
-        const auto hint = cause == ErrorCause::permission_denied ? "; " + tables->grants() : "";
+        if (control::is_outage(error)) return true;
+        const auto hint = error.cause() == ErrorCause::permission_denied ? "; " + tables->grants() : "";
         warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
     }
     return true;

@@ -319,6 +319,7 @@ private:
         for (auto& header : handler.headers) {
             if (header.starts_with('@')) header = '@' + resolved(header.substr(1));
         }
+        update(handler.with_parents, entry.flag("with_parents"));
         update(handler.ca_file, read_path(entry, "ca_file"));
         update(handler.retry_statuses, entry.text("retry_statuses"));
         const auto file = read_path(entry, "secret_file"), variable = entry.text("secret_env");

@@ -19,13 +19,6 @@ Feedback feedback_for(Decision::Reason reason) noexcept {
     return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
 }
 
-std::optional<claim::Ending> ending_of(const Decision& decision) noexcept {
-    if (decision.cancellation) return decision.cancellation->ending;
-    if (decision.outcome == ack()) return claim::Ending::acked;
-    if (decision.outcome == drop()) return claim::Ending::dropped;
-    return decision.outcome == dead_letter() ? std::optional(claim::Ending::dead) : std::nullopt;
-}
-
 } // namespace
 
 Completer::Completer(
@@ -34,7 +27,6 @@ Completer::Completer(
     ThreadPool& threads, Listener& listener)
     : queue_(queue),
       config_(config),
-      effect_sources_(config.effects),
       claims_(claims),
       policy_(policy),
       delivery_history_(delivery_history),
@@ -203,8 +195,7 @@ std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
         revoked, [&](const Job* job) { return job->wait_until_settled(deadline); }));
 }
 
-claim::FinishedJob Completer::prepare(
-    Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept {
+claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept {
     const Decision& decision = job.decision();
     claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).kind(),
@@ -218,10 +209,7 @@ claim::FinishedJob Completer::prepare(
         settlement.change = {cancellation, &cancellation->change};
         settlement.effects = cancellation->effects;
     }
-    for (const auto& source : effect_sources_) {
-        if (const auto ending = ending_of(decision))
-            source->add_effects(job.id(), *ending, settlement.effects);
-    }
+    if (auto* attachment = job.attachment()) attachment->add_effects(decision, settlement.effects);
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 

@@ -53,6 +53,8 @@ public:
         OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
         ThreadPool& threads, Listener& listener);
 
+    [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
+
     // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
     [[nodiscard]] std::optional<Chained> complete(std::span<Execution> executions);
 
@@ -91,8 +93,8 @@ private:
     void end_handed_off() noexcept;
     [[nodiscard]] Decision reviewed(Job& job, const Decision& decision, Time since) noexcept;
     void settle(Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback);
-    [[nodiscard]] claim::FinishedJob prepare(
-        Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept;
+    [[nodiscard]] static claim::FinishedJob prepare(
+        Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept;
     void send(claim::FinishedJob settlement, bool flush_now) noexcept;
     void send_batch(std::vector<claim::FinishedJob> batch, bool flush_now);
     void wait_for_commit(const Job& job) const;
@@ -102,7 +104,6 @@ private:
 
     const claim::Queue& queue_;
     const SubscriptionConfig& config_;
-    const claim::EffectSources& effect_sources_;
     claim::Claims& claims_;
     OutcomePolicy& policy_;
     DeliveryHistory& delivery_history_;

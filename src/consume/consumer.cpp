@@ -347,14 +347,16 @@ Consumer::ClaimReply Consumer::send_claim(
         .full = claimed->full, .blocked = claimed->blocked, .rescan_at = claimed->rescan_at};
     for (auto& held : claimed->rows) {
         result.bytes += size_in_bytes(held->content);
-        result.jobs.push_back(
-            std::make_shared<Job>(std::move(held), config_.table, completer_handle_));
+        auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        if (config_.attach) job->attach(config_.attach(job->content, false));
+        result.jobs.push_back(std::move(job));
     }
-    // A receiver cannot wait for this reading. If it fails, the receiver gives the jobs back.
+    // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
     for (std::size_t i = 0; inbox_ != nullptr && i < result.jobs.size(); ++i) {
-        if (claim::failure_of(
-                [&] { static_cast<void>(supervisor_.is_named_now(as_job(result.jobs[i]))); }))
-            break;
+        const Job& job = as_job(result.jobs[i]);
+        if (claim::failure_of([&] { static_cast<void>(supervisor_.is_named_now(job)); })) break;
+        if (auto* attachment = job.attachment())
+            static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
     }
     for (auto& held : claimed->rejected) {
         const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);

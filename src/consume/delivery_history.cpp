@@ -108,10 +108,11 @@ bool DeliveryHistory::record_locked(
         (failure != nullptr && is_failover(job, *failure))) {
         last_pending_ = now;
         has_pending_ = true;
-        // The handler's writes are gone, so a job with a transaction has to run again.
+        // The handler's writes and the attachment's effects are gone, so such a job has to run again.
         pending_outcomes_[job.id()] = {
             job.fingerprint(), job.attempt(),
-            job.has_transaction() ? std::nullopt : decision.outcome, decision.failure};
+            job.has_transaction() || job.attachment() != nullptr ? std::nullopt : decision.outcome,
+            decision.failure};
         count_attempt(job, true, now); // the first `free_conflicts` reruns cost no attempt
         return decision.outcome.has_value();
     }

@@ -2,6 +2,8 @@
 
 #include "consume/completer.hpp"
 
+#include <rowq/text.hpp>
+
 #include <algorithm>
 #include <exception>
 #include <utility>
@@ -39,6 +41,13 @@ std::size_t fingerprint_of(const Content& content) {
 
 } // namespace
 
+std::optional<claim::Ending> Decision::ending() const noexcept {
+    if (cancellation) return cancellation->ending;
+    if (outcome == ack()) return claim::Ending::acked;
+    if (outcome == drop()) return claim::Ending::dropped;
+    return outcome == dead_letter() ? std::optional(claim::Ending::dead) : std::nullopt;
+}
+
 Job::Job(
     std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table,
     std::weak_ptr<Completer> completer)
@@ -64,6 +73,30 @@ std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCa
     ended_at_.store(Time::clock::now(), std::memory_order_relaxed);
     if (callback) callback_ = std::move(callback);
     return std::move(held_);
+}
+
+void Job::attach(std::shared_ptr<Attachment> attachment) noexcept {
+    attachment_ = std::move(attachment);
+    attached_.store(attachment_.get(), std::memory_order_release);
+}
+
+std::shared_ptr<Attachment> Job::require_attachment() {
+    const auto completer = live_completer();
+    if (!completer) throw closed_error();
+    const std::lock_guard lock(mutex_);
+    if (!attachment_) attach(completer->config().attach(content, true));
+    return attachment_;
+}
+
+void Job::set_progress(double fraction, std::string_view message) {
+    constexpr std::size_t max_bytes = 200;
+    const std::lock_guard lock(mutex_);
+    progress_ = {fraction > 0 ? std::min(fraction, 1.0) : 0, shortened(message, max_bytes)};
+}
+
+std::optional<JobProgress> Job::progress() const {
+    const std::lock_guard lock(mutex_);
+    return progress_;
 }
 
 bool Job::expired(Timestamp now) {
@@ -172,6 +205,7 @@ void Job::release_unsettled() noexcept {
 
 void Job::settled(const std::exception_ptr& failure) noexcept {
     if (transaction_ && !failure && decision_.outcome == ack()) transaction_->committed();
+    if (attachment() != nullptr && !failure) attachment()->committed(decision_);
     if (const auto completer = live_completer()) completer->on_settled(*this, failure);
 }
 

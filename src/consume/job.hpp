@@ -6,6 +6,7 @@
 #include "db/fork.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/job_info.hpp>
 
 #include <atomic>
 #include <chrono>
@@ -47,7 +48,29 @@ struct Decision {
     Timestamp due_at = {};                              // for retry_after and snooze
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
     std::shared_ptr<const Cancellation> cancellation = {};
+
+    // Empty if the job goes back to the queue.
+    [[nodiscard]] std::optional<claim::Ending> ending() const noexcept;
+    [[nodiscard]] bool parks() const noexcept { return outcome && outcome->waits(); }
 };
+
+// What a feature outside the core keeps for one delivery. A job without one costs it nothing.
+class Attachment {
+public:
+    virtual ~Attachment() = default;
+    // Called before the handler. Only the first call may send statements. If it throws Error, the job
+    // is released.
+    virtual void prepare() = 0;
+    // Once this is true, the job is parked without using an attempt, whatever its handler does.
+    [[nodiscard]] virtual bool waits() const noexcept = 0;
+    // These two are called for the settlement, on any thread, and must not block.
+    virtual void add_effects(const Decision& decision, claim::Effects& effects) noexcept = 0;
+    virtual void committed(const Decision& decision) noexcept = 0;
+};
+
+// Returns the attachment of a job that was just claimed, or null. It may remove headers that are
+// meant for it. If a handler asks for one later, the result is not null.
+using Attach = std::function<std::shared_ptr<Attachment>(Content& job, bool is_asked_for)>;
 
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
 // Completer is reached through a weak pointer. Thread safe, except where noted.
@@ -119,6 +142,13 @@ public:
     [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
     [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
 
+    void attach(std::shared_ptr<Attachment> attachment) noexcept; // before the job is shared
+    [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
+    [[nodiscard]] std::shared_ptr<Attachment> require_attachment(); // throws `closed`
+
+    void set_progress(double fraction, std::string_view message) override;
+    [[nodiscard]] std::optional<JobProgress> progress() const;
+
     // Null if the broker is gone, or if this process is a forked child of the broker's process.
     [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
 
@@ -163,6 +193,9 @@ private:
     std::unique_ptr<claim::ClaimedJob> held_;
     std::shared_ptr<db::HandlerTransaction> transaction_;
     Decision decision_;
+    std::shared_ptr<Attachment> attachment_;
+    std::atomic<Attachment*> attached_ = nullptr; // the same, for reading without the mutex
+    std::optional<JobProgress> progress_;
     SettledCallback callback_;
     bool attempt_was_raised_ = false;
     bool has_result_ = false;

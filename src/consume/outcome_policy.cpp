@@ -54,6 +54,13 @@ bool ends_sequence(const Execution& one) {
            (one.decision->outcome != ack() && one.decision->outcome != drop());
 }
 
+// The decision for a job whose attachment makes it wait, which overrides any other.
+std::optional<Decision> parking(const Job& job) {
+    if (job.attachment() == nullptr || !job.attachment()->waits()) return std::nullopt;
+    return Decision{
+        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal, parked_time};
+}
+
 // The read-only delivery that on_failure() sees.
 class DeliveryView final : public DeliveryState {
 public:
@@ -103,6 +110,14 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
                 error.text());
         return Decision{.reason = Reason::no_resources};
     }
+    if (auto* attachment = job.attachment()) try {
+            attachment->prepare();
+            if (auto parked = parking(job)) return parked;
+        } catch (const Error& error) {
+            reporter_.report_error(queue_.located(error, job.id()), job.attempt());
+            delivery_history_.delay(job, std::chrono::seconds(control::is_outage(error) ? 1 : 10));
+            return Decision{};
+        }
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
@@ -246,6 +261,7 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 }
 
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
+    if (const auto parked = parking(job)) return *parked;
     if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
     if (job.timed_out() && outcome == retry())
         return after_handler_failure(job, std::runtime_error("the handler gave up"), false);
@@ -253,11 +269,13 @@ Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool inter
 }
 
 Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) {
+    if (const auto parked = parking(job)) return *parked;
     if (dynamic_cast<const Undecodable*>(&error) != nullptr) return after_decode_error(job, error);
     return after_handler_failure(job, error, is_interrupted(job));
 }
 
 Decision OutcomePolicy::after_drop(const Job& job) {
+    if (const auto parked = parking(job)) return *parked;
     if (job.cancelled()) return {.reason = Reason::cancelled};
     return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
@@ -310,6 +328,7 @@ Decision OutcomePolicy::with_failure(
 std::optional<Decision> OutcomePolicy::after_exception(
     const Execution& execution, const std::exception& error, bool interrupted) {
     const Job& job = *execution.job;
+    if (auto parked = parking(job)) return execution.delivery ? parked : std::nullopt;
     if (!execution.delivery) { // the handler had already settled it or passed it on
         reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
         return std::nullopt;

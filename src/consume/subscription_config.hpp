@@ -1,7 +1,7 @@
 // A subscription as the application has declared it.
 #pragma once
 
-#include "claim/settle/effects.hpp"
+#include "consume/job.hpp"
 #include "consume/job_policy.hpp"
 #include "table/description.hpp"
 
@@ -19,9 +19,9 @@ struct SubscriptionConfig {
     bool row_mode = false;
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
-    claim::EffectSources effects = {};
-    JobPolicies policies = {};       // set by start()
-    std::optional<Id> only_job = {}; // see Broker::run_job()
+    Attach attach = {};                           // set by start()
+    JobPolicies policies = {};                    // set by start()
+    std::optional<Id> only_job = {};              // see Broker::run_job()
 
     // How messages refer to the subscription.
     [[nodiscard]] const std::string& name() const noexcept {

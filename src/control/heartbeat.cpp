@@ -3,6 +3,8 @@
 #include "base/json_object.hpp"
 #include "table/description.hpp"
 
+#include <rowq/text.hpp>
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -79,6 +81,23 @@ RecentOutcomes outcomes_from_json(const json& object, Timestamp now) {
     return outcomes;
 }
 
+// A heartbeat lists up to 1,000 jobs per subscription. NaN becomes 0.
+JobProgress bounded_progress(double fraction, std::string_view message) {
+    constexpr std::size_t max_bytes = 200;
+    return {fraction > 0 ? std::min(fraction, 1.0) : 0, shortened(message, max_bytes)};
+}
+
+json progress_to_json(const JobProgress& reported) {
+    const auto progress = bounded_progress(reported.fraction, reported.message);
+    return {{"fraction", progress.fraction}, {"message", progress.message}};
+}
+
+std::optional<JobProgress> progress_from_json(const json& job) {
+    const auto found = job.find("progress");
+    if (found == job.end()) return std::nullopt;
+    return bounded_progress(found->value("fraction", 0.0), found->value("message", ""));
+}
+
 json problem_to_json(const WorkerProblem& problem) {
     json object{{"code", problem.code}, {"message", problem.message}};
     if (problem.queue) object["queue"] = *problem.queue;
@@ -121,6 +140,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
         json entry{{"id", id_to_json(job.id)}, {"age_ms", age_in_ms(job.started_at, now)}};
         if (job.queue != one.queue) entry["queue"] = job.queue;
         if (job.stuck) entry["stuck"] = true;
+        if (job.progress) entry["progress"] = progress_to_json(*job.progress);
         object["running"].push_back(std::move(entry));
     }
     return object;
@@ -159,7 +179,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     for (const auto& job : array_member(object, "running"))
         one.running.push_back(
             {id_from_json(job.at("id")), job.value("queue", one.queue), time_of_age(job, now),
-             job.value("stuck", false)});
+             job.value("stuck", false), progress_from_json(job)});
     return one;
 }
 

@@ -75,20 +75,16 @@ JobCanceller::Attempt JobCanceller::look(
 }
 
 CancelResult JobCanceller::complete(
-    const CancelRequest& request, const SharedState& tables, Timestamp now,
-    const claim::EffectSources& sources) const {
+    const CancelRequest& request, const SharedState& tables, Timestamp now) const {
     const auto result =
-        attempt(
-            request.job, request.fingerprint, now, {tables.request_removal(request.id)}, sources)
-            .result;
+        attempt(request.job, request.fingerprint, now, {tables.request_removal(request.id)}).result;
     if (result == CancelResult::finished || result == CancelResult::not_found)
         tables.remove_request(request.id);
     return result;
 }
 
 JobCanceller::Attempt JobCanceller::attempt(
-    const Id& id, std::int64_t fingerprint, Timestamp now, claim::Effects effects,
-    const claim::EffectSources& sources) const {
+    const Id& id, std::int64_t fingerprint, Timestamp now, const claim::Effects& effects) const {
     const auto failure = query::failure_record(
         t_.table, sql::failure_limits(t_), {.time = now, .message = cancelled_message});
     const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
@@ -96,7 +92,6 @@ JobCanceller::Attempt JobCanceller::attempt(
     const auto expected = job.result;
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
-    for (const auto& source : sources) source->add_effects(job.id, ending_of(effect_), effects);
     ClaimGuard guard(database_, t_);
     bool changed = false;
     const auto change = [&](db::Transaction& transaction) {

@@ -30,16 +30,15 @@ public:
         std::string queue = {};
     };
     // A job that does not match `fingerprint`, unless that is 0, counts as not found. Throws Error.
-    // `effects`, and those of `sources`, commit with the change.
+    // `effects` commit with the change.
     [[nodiscard]] Attempt attempt(
-        const Id& id, std::int64_t fingerprint, Timestamp now, claim::Effects effects = {},
-        const claim::EffectSources& sources = {}) const;
+        const Id& id, std::int64_t fingerprint, Timestamp now,
+        const claim::Effects& effects = {}) const;
     // Like attempt(), but only reads the row, so it does not notice row and advisory locks.
     [[nodiscard]] Attempt look(const Id& id, std::int64_t fingerprint, Timestamp now) const;
     // Attempts a stored request, and removes it unless the result is `requested`.
     CancelResult complete(
-        const CancelRequest& request, const SharedState& tables, Timestamp now,
-        const claim::EffectSources& sources = {}) const;
+        const CancelRequest& request, const SharedState& tables, Timestamp now) const;
 
 private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;

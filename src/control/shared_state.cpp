@@ -136,6 +136,13 @@ db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit)
         statements, record_kind_of(limit), !limit.concurrency && !limit.rate, limit);
 }
 
+bool is_outage(const Error& error) noexcept {
+    const auto cause = error.cause();
+    return error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
+           error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
+           cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
+}
+
 bool is_unavailable(const Error& error) noexcept {
     return error.code() == ErrorCode::schema ||
            (error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect);

@@ -77,6 +77,8 @@ using RunsByKind = std::map<std::string, Runs, std::less<>>;
 
 // Whether an error of SharedState means that the control tables are missing or not permitted.
 [[nodiscard]] bool is_unavailable(const Error& error) noexcept;
+// Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
+[[nodiscard]] bool is_outage(const Error& error) noexcept;
 
 // Tables lose their rows while a dump is restored, so the absence of a row ends no pause or limit.
 // Each change therefore also writes a record to rowq_requests, which says that the pause or limit

@@ -146,7 +146,7 @@ bool ScheduledJobs::last_is_unfinished(
     const auto row = std::move(database_.read({&call, 1}, limits_).front());
     if (row.rows() == 0) return false;
     const auto state = static_cast<JobState>(as_integer(row.at(0, 0)).value_or(0));
-    if (!is_waiting(state) && state != JobState::running) return false;
+    if (!is_queued(state) && state != JobState::running) return false;
     if (sql::base_state(state) == JobState::scheduled && info.last_run > database_now) return false;
     if (!table_.has(Role::headers))
         return sql::value_kind(*t.find(Role::payload)) == ValueKind::json ||

@@ -23,6 +23,7 @@ void add_queue(QueueStats& sum, const QueueStats& queue) {
     add_count(sum.deferred, queue.deferred);
     add_count(sum.scheduled, queue.scheduled);
     add_count(sum.retrying, queue.retrying);
+    add_count(sum.waiting, queue.waiting);
     add_count(sum.cancelled, queue.cancelled);
     add_count(sum.done, queue.done);
     add_count(sum.dead, queue.dead);

@@ -1,6 +1,7 @@
 // Turns the jobs of one push into multi-row inserts, and reads their ids.
 #pragma once
 
+#include "claim/settle/effects.hpp"
 #include "publish/column_values.hpp"
 #include "query/bind.hpp"
 #include "sql/table_sql.hpp"
@@ -61,5 +62,28 @@ struct Inserts {
     sql::Statement id_format = t.statement(""); // for query::decode_id()
     std::uint64_t step = 1;
 };
+
+// What a feature outside the core writes in the transaction of one push.
+class PushEffects {
+public:
+    struct Job {
+        std::size_t index; // within the push
+        Id id;
+    };
+    using Read = std::function<db::Result(const std::string& statement)>; // to inspect the schema
+    // Called before each push, and may change its settings. Returns null if it has nothing to write.
+    using Source =
+        std::function<std::shared_ptr<PushEffects>(std::vector<Inserts::Settings>&, const Read&)>;
+
+    virtual ~PushEffects() = default;
+    // Called after these jobs were inserted, and again if the transaction is retried. May read and
+    // lock rows. An Error undoes the push.
+    [[nodiscard]] virtual claim::Effects effects_for(
+        db::Transaction& in, std::span<const Job> jobs) = 0;
+    // Not called if the application commits the transaction itself.
+    virtual void committed() noexcept = 0;
+};
+
+[[nodiscard]] PushEffects::Source push_effects_of(Broker& broker, const TableSpec& table);
 
 } // namespace rowq::detail

@@ -35,6 +35,11 @@ PushOptions merged_options(PushOptions own, const PushOptions& common) {
     if (!own.kind) own.kind = common.kind;
     if (!own.partition_key) own.partition_key = common.partition_key;
     if (own.trace.traceparent.empty()) own.trace = common.trace;
+    if (!own.keep_result) own.keep_result = common.keep_result;
+    if (own.after.empty()) own.after = common.after;
+    if (!own.after_group) own.after_group = common.after_group;
+    if (!own.group) own.group = common.group;
+    own.run_anyway |= common.run_anyway;
     own.columns.insert(common.columns.begin(), common.columns.end());
     if (!common.headers) return own;
     auto members = own.headers ? split_json_object(own.headers->text()) : JsonMembers();
@@ -76,6 +81,7 @@ struct PublisherCore::State {
     bool row_mode;
     std::weak_ptr<Observer> observer;
     std::vector<std::weak_ptr<Middleware>> middleware = {};
+    PushEffects::Source effects = {};
     std::mutex unique_mutex = {};
     std::optional<UniqueTable> unique = {}; // set once, by the first unique push
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
@@ -177,6 +183,7 @@ public:
               encode,
               std::move(settings)} {
         for (const auto& one : inserts_.settings) ++queues_[one.queue];
+        effects_ = state.effects(inserts_.settings, schema_reader());
     }
 
     [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
@@ -185,6 +192,7 @@ public:
 
 private:
     void open_session();
+    [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
     [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
@@ -196,6 +204,7 @@ private:
     // HandlerTransaction is the only implementation of TxState.
     db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
     Inserts inserts_;
+    std::shared_ptr<PushEffects> effects_;
     std::map<std::string, std::size_t> queues_; // with the number of settings that name each
     std::shared_ptr<notify::Notifier>
         notifier_; // owns the statement of the session's notifications
@@ -236,6 +245,10 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
 }
 
 void PublisherCore::Push::wake() const {
+    if (effects_ && handler_ != nullptr)
+        handler_->after_commit([effects = effects_] { effects->committed(); });
+    else if (effects_ && !(session_ && session_->in_transaction()))
+        effects_->committed();
     for (const auto& [queue, jobs] : queues_) {
         if (handler_ != nullptr)
             handler_->after_commit(state_.wake_callback(queue));
@@ -268,13 +281,17 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
     auto chunk = inserts_.chunk(next, count);
     const bool single_chunk = next == count;
     std::vector<Id> ids;
+    std::vector<PushEffects::Job> inserted; // by the latest chunk
     const auto read_ids = [&](const db::Results& results) {
+        inserted.clear();
         for (std::size_t i = 0; i < chunk.rows.size(); ++i) {
             for (auto& id : inserts_.ids(chunk.rows[i], results[i])) {
+                if (effects_) inserted.push_back({streamed, id});
                 if (sink)
-                    sink(streamed++, id);
+                    sink(streamed, id);
                 else
                     ids.push_back(std::move(id));
+                ++streamed;
             }
         }
     };
@@ -285,14 +302,20 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
         if (std::exchange(retry, true) && !single_chunk) chunk = inserts_.chunk(next = 0, count);
         while (next < count) {
             read_ids(transaction.run(std::exchange(chunk.calls, {})));
+            if (effects_)
+                transaction.run(claim::effect_calls(effects_->effects_for(transaction, inserted)));
             chunk = inserts_.chunk(next, count);
         }
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
         // rows, and a sink may throw.
         const bool at_once =
-            !sink && (inserts_.t.dialect.returns_rows() ? count == 1 : state_.returns_ids.load());
+            !sink && !effects_ &&
+            (inserts_.t.dialect.returns_rows() ? count == 1 : state_.returns_ids.load());
         read_ids(at_once ? transaction.finish(chunk.calls) : transaction.run(chunk.calls));
         state_.returns_ids = true;
+        if (effects_)
+            return transaction.finish(
+                claim::effect_calls(effects_->effects_for(transaction, inserted)));
         return at_once ? db::Results() : transaction.finish({});
     };
     open_session();
@@ -305,19 +328,23 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
     throw state_.as_failure(error);
 }
 
-// Reads without the mutex, so concurrent first pushes may each inspect the table.
-const UniqueTable& PublisherCore::Push::unique_table() {
-    std::unique_lock lock(state_.unique_mutex);
-    if (state_.unique) return *state_.unique;
-    lock.unlock();
-    auto opened = UniqueTable::open(database_->kind(), state_.table, [&](const std::string& text) {
+PushEffects::Read PublisherCore::Push::schema_reader() const {
+    return [this](const std::string& text) {
         const db::Query query(text);
         const std::array calls{db::make_call(query)};
         if (handler_ == nullptr || database_->kind() != db::Kind::sqlite)
             return database_->read(calls).front();
         // The handler may hold the only connection of an in-memory database.
         return handler_->run("sqlite3", [&](db::Transaction& in) { return in.run(calls); }).front();
-    });
+    };
+}
+
+// Reads without the mutex, so concurrent first pushes may each inspect the table.
+const UniqueTable& PublisherCore::Push::unique_table() {
+    std::unique_lock lock(state_.unique_mutex);
+    if (state_.unique) return *state_.unique;
+    lock.unlock();
+    auto opened = UniqueTable::open(database_->kind(), state_.table, schema_reader());
     lock.lock();
     return state_.unique ? *state_.unique : state_.unique.emplace(std::move(opened));
 }
@@ -331,7 +358,8 @@ std::vector<PushResult> PublisherCore::Push::unique(
             transact(work, {.lock = std::chrono::milliseconds(250), .grows_pool = true});
         },
         handler_ != nullptr || session_,
-        handler_ != nullptr || (session_ && session_->in_transaction()), to_.session.has_value()};
+        handler_ != nullptr || (session_ && session_->in_transaction()), to_.session.has_value(),
+        effects_.get()};
     auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys, options);
     std::map<PushOutcome, std::size_t> counts;
     for (const auto& result : results) ++counts[result.outcome];
@@ -375,6 +403,7 @@ PublisherCore::PublisherCore(
           std::string(queue), row_mode, observer_of(broker)}) {
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
+    state_->effects = push_effects_of(broker, table);
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())
@@ -446,6 +475,9 @@ void PublisherCore::wake() const {
 }
 
 InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
+    if (options.keep_result || options.group || options.after_group || !options.after.empty())
+        state_->reject(
+            "one statement cannot push a job with a result, parents or a group: push it through a ClientSession");
     const auto shape = state_->check(state_->queue, options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{

@@ -85,6 +85,7 @@ private:
     const std::string& queue_ = inserts_.settings.front().queue;
     const bool keeps_ = options_.on_conflict == OnConflict::keep;
     const bool has_window_ = options_.window.count() > 0;
+    const bool writes_after_insert_ = has_window_ || transaction_.effects != nullptr;
     const bool is_mysql_ = !t_.dialect.returns_rows();
     const bool is_sqlite_ = database_.kind() == db::Kind::sqlite;
     // On SQLite, the transaction that has the write lock sees the latest state.
@@ -130,7 +131,8 @@ std::vector<PushResult> UniquePush::execute() {
 // The common case in one round trip; on MySQL, a duplicate takes a second. In the caller's
 // REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_slot().
 std::optional<PushResult> UniquePush::try_single_insert() {
-    if (keys_.size() > 1 || !keeps_ || has_window_ || (is_mysql_ && asks_broker_)) return {};
+    if (keys_.size() > 1 || !keeps_ || writes_after_insert_ || (is_mysql_ && asks_broker_))
+        return {};
     auto find = query::bind(table_.find_one, {.queue = queue_});
     find.parameters[0] = keys_.front();
     std::size_t next = 0;
@@ -182,7 +184,9 @@ db::Results UniquePush::work(db::Transaction& in) {
         if (!lock_waiting(in, jobs)) continue;
         const auto rows = apply_policy(in, jobs);
         // On MySQL, an insert that succeeds has inserted all its rows.
-        if (insert(in, rows, is_mysql_ && !has_window_ && rows.size() == pending_keys().size()))
+        if (insert(
+                in, rows,
+                is_mysql_ && !writes_after_insert_ && rows.size() == pending_keys().size()))
             return {};
     }
     std::vector<db::Call> windows;
@@ -193,7 +197,15 @@ db::Results UniquePush::work(db::Transaction& in) {
                 table_.windows.open,
                 {queue_, std::string(key), rowq::to_string(entry.id.value()), end}));
     }
-    return in.finish(windows);
+    if (transaction_.effects == nullptr) return in.finish(windows);
+    std::vector<PushEffects::Job> inserted;
+    for (const auto& [key, entry] : entries_) {
+        if (entry.outcome != PushOutcome::duplicate)
+            inserted.push_back({entry.index, entry.id.value()});
+    }
+    std::ranges::sort(inserted, {}, &PushEffects::Job::index);
+    return in.finish(
+        claim::effect_calls(transaction_.effects->effects_for(in, inserted), std::move(windows)));
 }
 
 std::vector<std::string_view> UniquePush::pending_keys() const {

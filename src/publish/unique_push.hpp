@@ -34,6 +34,7 @@ struct PushTransaction {
     bool is_callers = false;
     bool stays_open = false;      // the caller commits after the push
     bool survives_errors = false; // a failed run() leaves the transaction as it was
+    PushEffects* effects = nullptr;
 };
 
 [[nodiscard]] std::vector<PushResult> push_with_keys(

@@ -6,6 +6,7 @@
 #include "base/worker_name.hpp"
 #include "query/json_columns.hpp"
 #include "sql/buckets.hpp"
+#include "sql/column_types.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/text.hpp>
@@ -201,6 +202,30 @@ db::Result fetch(db::Database& database, const sql::Statement& statement, const 
     return std::move(database.read(calls).front());
 }
 
+std::optional<Id> canonical_id(const sql::TableSql& t, const Id& id) {
+    const auto text = rowq::to_string(id);
+    if (!is_text_id(text)) return std::nullopt;
+    const auto* column = t.find(Role::id);
+    if (t.table.has_binary_ids() || (column != nullptr && column->type == "uuid")) {
+        const auto bytes = parse_uuid(text);
+        if (!bytes || (!t.table.has_binary_ids() && bytes->size() != uuid_size))
+            return std::nullopt;
+        return format_uuid(as_chars(*bytes));
+    }
+    if (column == nullptr || !sql::is_integer(*column)) return text;
+    if (const auto number = parse_number<std::int64_t>(text)) {
+        // PostgreSQL rejects a parameter that does not fit the column's type.
+        const bool overflows =
+            (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
+            (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
+        if (overflows && &t.dialect == &sql::postgres_dialect()) return std::nullopt;
+        return *number;
+    }
+    if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)
+        return text;
+    return std::nullopt;
+}
+
 std::optional<Id> decode_id(const sql::Statement& statement, const Value& value) {
     if (!statement.binary_ids) return as_id(value);
     const auto* bytes = std::get_if<Bytes>(&value);
@@ -273,8 +298,8 @@ std::shared_ptr<const Failure> failure_record(
     };
     auto failure = std::make_shared<Failure>();
     failure->attempt = std::min(attempt, limits.attempt);
-    if (table.has(Role::last_error))
-        failure->last_error = fitted(message, std::min(max_message_bytes, limits.last_error_bytes));
+
+    failure->last_error = fitted(message, std::min(max_message_bytes, limits.last_error_bytes));
     if (!table.has(Role::errors)) return failure;
     nlohmann::json entry{
         {"time", format_timestamp(time) + "Z"},

@@ -105,6 +105,10 @@ using RunCall = std::function<db::Result(const db::Call&)>;
 [[nodiscard]] db::Result fetch(
     db::Database& database, const sql::Statement& statement, const Inputs& inputs);
 
+// Converts an id that a user gave, possibly as text, to the form in which rowq reads it from the id
+// column. Empty if no row can have that id, as with "7b" for an integer column.
+[[nodiscard]] std::optional<Id> canonical_id(const sql::TableSql& t, const Id& id);
+
 // Decodes a value of the id column from a result of `statement`. Empty if it is not a valid id.
 [[nodiscard]] std::optional<Id> decode_id(const sql::Statement& statement, const Value& value);
 

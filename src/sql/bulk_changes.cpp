@@ -55,12 +55,20 @@ Sql matches_in_state(
     return conjunction({"(" + separated(states, " OR ") + ")", matches_filter(view, filter)});
 }
 
+// A job that was waiting waits again. COALESCE gives the placeholders the column's type.
+Sql redriven_due_time(const TableSql& t) {
+    Sql now = t.time(Role::due_at, Parameter::now);
+    if (!can_park(t)) return now;
+    return "CASE WHEN " + is_parked(t) + " THEN COALESCE(" + due_time_value(t, parked_time) + ", " +
+           t.column(Role::due_at) + ") ELSE " + now + " END";
+}
+
 // The value that a redrive gives the column with this role. Empty if it keeps its value.
 Sql redriven_value(const TableSql& t, Role role, bool moves) {
     switch (role) {
     case Role::unique_slot: return redriven_slot(t, moves);
     case Role::attempt: return std::to_string(t.table.first_attempt());
-    case Role::due_at: return t.time(role, Parameter::now);
+    case Role::due_at: return redriven_due_time(t);
     case Role::status: return constant(t.table.value(Status::pending));
     case Role::locked_until:
     case Role::locked_by:
@@ -147,9 +155,10 @@ BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const auto effect = cancel_effect(view.t.table);
     auto statements = bulk_change(
-        view.t, matches_in_state(view, filter, {JobState::due, JobState::scheduled}),
+        view.t,
+        matches_in_state(view, filter, {JobState::due, JobState::scheduled, JobState::waiting}),
         {cancel_change(view.t, effect)}, row_change(effect));
-    statements.changes_waiting_jobs = true;
+    statements.changes_queued_jobs = true;
     return statements;
 }
 
@@ -158,13 +167,13 @@ BulkStatements move_statements(
     const JobView& view, const JobFilter& filter, const std::string& to) {
     const TableSql& t = view.t;
     const Sql condition = conjunction(
-        {matches_in_state(view, filter, {JobState::due, JobState::scheduled}),
+        {matches_in_state(view, filter, {JobState::due, JobState::scheduled, JobState::waiting}),
          "(" + queue_of_job(t) + " = " + Sql::value(to) + ") IS NOT TRUE"});
     Sql update = "UPDATE " + t.name + " SET " + t.equals(Role::queue, Sql::value(to));
     if (t.has(Role::unique_slot))
         update << ", " << t.equals(Role::unique_slot, redriven_slot(t, true));
     auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys);
-    statements.changes_waiting_jobs = true;
+    statements.changes_queued_jobs = true;
     return statements;
 }
 
@@ -187,7 +196,7 @@ BulkStatements delete_statements(
     auto statements = bulk_change(
         view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name},
         RowChange::removes_key);
-    statements.changes_waiting_jobs = is_waiting(filter.state.value_or(JobState::due));
+    statements.changes_queued_jobs = is_queued(filter.state.value_or(JobState::due));
     return statements;
 }
 

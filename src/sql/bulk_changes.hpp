@@ -14,9 +14,9 @@ struct BulkStatements {
     // Selects the listed rows that match: the id, and the queue to move the job to or NULL.
     Statement check;
     Statement lock; // like `check`, but locks the rows and skips those that other sessions hold
-    std::vector<Statement> change;     // each must change as many rows as the one before
-    std::vector<Statement> move = {};  // like `change`, for a move to Parameter::destination
-    bool changes_waiting_jobs = false; // these may be running; see control::ClaimGuard
+    std::vector<Statement> change;    // each must change as many rows as the one before
+    std::vector<Statement> move = {}; // like `change`, for a move to Parameter::destination
+    bool changes_queued_jobs = false; // these may be running; see control::ClaimGuard
 };
 
 [[nodiscard]] BulkStatements retry_statements(const JobView& view, const JobFilter& filter);
@@ -40,7 +40,8 @@ struct BulkStatements {
 [[nodiscard]] BulkStatements move_statements(
     const JobView& view, const JobFilter& filter, const std::string& to);
 
-// Makes dead jobs due at Parameter::now, at attempt 1. `home` is the job table, to which the jobs of
+// Makes dead jobs due at Parameter::now, or waiting if they are parked, at attempt 1.
+// `home` is the job table, to which the jobs of
 // a dead-letter table return. Unless the caller `has_destination` for all jobs, a dead letter
 // returns to the queue in its failure history, and is skipped if there is none.
 [[nodiscard]] BulkStatements redrive_statements(

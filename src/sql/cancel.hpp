@@ -41,7 +41,7 @@ struct CancelStatements {
 [[nodiscard]] Statement probe_claim(const TableSql& t);
 
 // Makes the job Parameter::id due. If shares_lock_keys(), that must precede running it early, or
-// probe_claim() would overlook the run.
+// probe_claim() would overlook the run. Leaves a waiting job alone.
 [[nodiscard]] Statement make_due(const TableSql& t);
 
 } // namespace rowq::detail::sql

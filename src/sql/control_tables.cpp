@@ -89,6 +89,27 @@ std::vector<Migration> ControlSql::migrations() const {
              "kind " + pick("text", "varchar(255)", "text") + " NOT NULL", "runs bigint NOT NULL",
              "failed bigint NOT NULL", "total_run_us bigint NOT NULL", "max_run_us bigint NOT NULL",
              "PRIMARY KEY (table_name, minute_ms, queue, kind)"})});
+    const auto key = " " + pick("text COLLATE \"C\"", "varbinary(300)", "text");
+    add(promises_table,
+        create_indexed(
+            promises_table,
+            {table, "scope" + key + " NOT NULL", "name" + key + " NOT NULL",
+             "state integer NOT NULL", "value " + pick("bytea", "mediumblob", "blob"),
+             "changed_us bigint NOT NULL", "keep_ms bigint NOT NULL", "check_us bigint NOT NULL",
+             "ordinal bigint NOT NULL", "job_group" + key, "queue text", "kind text",
+             "dead_letter text", "PRIMARY KEY (scope, name, table_name)"},
+            {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
+             {"check_us", "(check_us)", ""}}));
+    add(waits_table,
+        create_indexed(
+            waits_table,
+            {table, "job_id" + key + " NOT NULL", "scope" + key + " NOT NULL",
+             "relation integer NOT NULL", "ticket bigint NOT NULL", "ordinal bigint NOT NULL",
+             "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL",
+             "PRIMARY KEY (job_id, scope, relation, table_name)"},
+            {{"scope", "(scope)", ""},
+             {"ticket", "(ticket)", "ticket > 0"},
+             {"check_us", "(check_us)", ""}}));
     return steps;
 }
 
@@ -111,18 +132,27 @@ std::vector<std::string> ControlSql::create_unique_keys(const std::string& table
         "window_end_us" + number,
         "check_us" + number,
         std::string("PRIMARY KEY (unique_key, queue, table_name)")};
+    return create_indexed(
+        unique_keys_table, std::move(columns),
+        {{"job_id", "(job_id)", ""}, {"check_us", "(check_us)", ""}});
+}
+
+std::vector<std::string> ControlSql::create_indexed(
+    std::string_view table, std::vector<std::string> columns,
+    const std::vector<IndexParts>& indexes) const {
     std::vector<std::string> statements{""};
     const bool is_sqlite = kind_ == db::Kind::sqlite; // qualifies the index instead of the table
-    for (const std::string column : {"job_id", "check_us"}) {
-        const auto index = fmt::format("{}_{}", unique_keys_table, column);
+    for (const auto& index : indexes) {
+        const auto name = fmt::format("{}_{}", table, index.suffix);
         if (is_mysql())
-            columns.push_back(fmt::format("INDEX {} ({})", index, column));
+            columns.push_back(fmt::format("INDEX {} {}", name, index.columns));
         else
             statements.push_back(fmt::format(
-                "CREATE INDEX IF NOT EXISTS {} ON {} ({})", is_sqlite ? qualified(index) : index,
-                is_sqlite ? std::string(unique_keys_table) : qualified(unique_keys_table), column));
+                "CREATE INDEX IF NOT EXISTS {} ON {} {}{}", is_sqlite ? qualified(name) : name,
+                is_sqlite ? std::string(table) : qualified(table), index.columns,
+                index.predicate.empty() ? "" : " WHERE " + index.predicate));
     }
-    statements.front() = create(unique_keys_table, columns);
+    statements.front() = create(table, columns);
     return statements;
 }
 
@@ -216,6 +246,15 @@ std::string ControlSql::delete_registration() const {
 
 std::string ControlSql::delete_registration_if_dropped() const {
     return delete_registration() + " AND NOT EXISTS (" + select_if_exists(relation_) + ")";
+}
+
+std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
+    std::vector<std::string> statements;
+    for (const auto table : {waits_table, promises_table})
+        statements.push_back(fmt::format(
+            "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
+            job_table_key(), select_if_exists(relation_)));
+    return statements;
 }
 
 std::string ControlSql::grant_reading() const {

@@ -17,6 +17,8 @@ inline constexpr std::string_view counters_table = "rowq_counters";
 inline constexpr std::string_view run_stats_table = "rowq_run_stats";
 inline constexpr std::string_view limit_usage_table = "rowq_limit_usage";
 inline constexpr std::string_view limits_table = "rowq_limits";
+inline constexpr std::string_view promises_table = "rowq_promises";
+inline constexpr std::string_view waits_table = "rowq_waits";
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
@@ -63,6 +65,8 @@ public:
     [[nodiscard]] std::string register_unique_keys() const;
     [[nodiscard]] std::string delete_registration() const;
     [[nodiscard]] std::string delete_registration_if_dropped() const;
+    // A new table of the same name numbers its jobs from the start, and must not inherit their results.
+    [[nodiscard]] std::vector<std::string> delete_workflows_if_dropped() const;
     [[nodiscard]] std::string grant_reading() const;      // without "TO user"
     [[nodiscard]] std::string grant_shared_state() const; // for workers and operators
     [[nodiscard]] std::string grant_limits() const;
@@ -83,6 +87,9 @@ private:
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;
     [[nodiscard]] std::vector<std::string> create_unique_keys(const std::string& table_name) const;
+    [[nodiscard]] std::vector<std::string> create_indexed(
+        std::string_view table, std::vector<std::string> columns,
+        const std::vector<IndexParts>& indexes) const;
 
     db::Kind kind_;
     const Dialect& dialect_;

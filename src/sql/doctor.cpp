@@ -92,6 +92,9 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     begin("schedules", schedules_table);
     need(schedules_table, {"UPDATE"});
     if (t.has(Role::payload)) need_on(t.name, t.column(Role::payload), {"INSERT"});
+    begin("results, dependencies and steps", promises_table);
+    need(promises_table, {"INSERT", "UPDATE", "DELETE"});
+    need(waits_table, every);
     if (!t.has(Role::unique_key)) return all;
     begin("unique jobs");
     need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});

@@ -54,6 +54,7 @@ std::vector<TableSection> table_sections(const JobView& view) {
     if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
     if (!view.is_dead_letter_table && table.has(Role::due_at))
         unfinished.push_back(JobState::scheduled);
+    if (!view.is_dead_letter_table && can_park(view.t)) unfinished.push_back(JobState::waiting);
     std::vector<MarkerTest> open;
     for (const Status each : {Status::pending, Status::running}) {
         for (const auto& value : table.values(each))
@@ -252,6 +253,8 @@ Sql key_test(const JobScan::KeyColumn& key, const KeyRange& range) {
     case KeyRange::Test::not_null: return column + " IS NOT NULL";
     case KeyRange::Test::above: return column + (key.descending ? " < " : " > ") + operands.at(0);
     case KeyRange::Test::at_most: return column + " <= " + operands.at(0);
+    case KeyRange::Test::within:
+        return column + " > " + operands.at(0) + " AND " + column + " <= " + operands.at(1);
     case KeyRange::Test::among: return column + " IN (" + separated(operands, ", ") + ")";
     case KeyRange::Test::none: break;
     }

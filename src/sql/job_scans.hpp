@@ -47,7 +47,8 @@ struct JobScan {
 // Consecutive rows of a scan: those whose key starts with `prefix`, and whose next key column
 // passes a test.
 struct KeyRange {
-    enum class Test : std::uint8_t { none, null, not_null, above, at_most, among };
+    // `within` means above the first operand, and at most the second.
+    enum class Test : std::uint8_t { none, null, not_null, above, at_most, within, among };
 
     std::vector<Value> prefix = {};
     Test test = Test::none;

@@ -77,6 +77,24 @@ std::optional<JobState> substate_of(const JobView& view, JobState base) {
     return std::nullopt;
 }
 
+// MySQL's timestamp and 32-bit integers end in 2038 or 2106. SQLite's integers have 64 bits.
+bool can_park(const TableSql& t) {
+    const auto* column = t.find(Role::due_at);
+    if (column == nullptr || &t.dialect == &sqlite_dialect()) return column != nullptr;
+    if (is_integer(*column)) return column->type.starts_with("bigint");
+    return &t.dialect == &postgres_dialect() || !column->type.starts_with("timestamp");
+}
+
+Sql due_time_value(const TableSql& t, Timestamp time) {
+    return Sql::value(t.table.time(Role::due_at).encode(time));
+}
+
+Sql is_parked(const TableSql& t) {
+    if (!can_park(t)) return "false";
+    return "(" + t.column(Role::due_at) + " BETWEEN " + due_time_value(t, parked_time) + " AND " +
+           due_time_value(t, parked_time_end) + ")";
+}
+
 bool records_state(const TableSpec& table, RowState state) {
     if (state == RowState::done) return table.keeps_done_jobs();
     if (state == RowState::dead) return table.has_dead_state();
@@ -136,7 +154,10 @@ Sql has_base_state(const JobView& view, JobState base) {
     switch (base) {
     case JobState::due:
         return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
-    case JobState::scheduled: return conjunction({is(RowState::delayed), not_true(moved)});
+    case JobState::scheduled:
+        return conjunction({is(RowState::delayed), not_true(is_parked(view.t)), not_true(moved)});
+    case JobState::waiting:
+        return conjunction({is(RowState::delayed), is_parked(view.t), not_true(moved)});
     case JobState::running:
         if (reported.empty()) return is(RowState::running);
         return "(" + is(RowState::running) + " OR " + is(RowState::due) + " AND " + reported + ")";
@@ -162,10 +183,10 @@ Sql job_state(const JobView& view) {
         if (!substate) return state_number(base);
         return unless(substate_test(view.t, *substate), *substate, state_number(base));
     };
-    const auto waiting = [&](JobState base) -> Sql {
-        if (moved.empty()) return refined(base);
-        return "CASE WHEN " + moved + " THEN " + refined(JobState::dead) + " ELSE " +
-               refined(base) + " END";
+    const auto queued = [&](const Sql& state) -> Sql {
+        if (moved.empty()) return state;
+        return "CASE WHEN " + moved + " THEN " + refined(JobState::dead) + " ELSE " + state +
+               " END";
     };
     Sql cases = "CASE";
     const auto add = [&](RowState row, const Sql& result) {
@@ -173,8 +194,9 @@ Sql job_state(const JobView& view) {
             cases << " WHEN " << row_is(view, row) << " THEN " << result;
     };
     add(RowState::due,
-        unless(is_reported_running(view), JobState::running, waiting(JobState::due)));
-    add(RowState::delayed, waiting(JobState::scheduled));
+        unless(is_reported_running(view), JobState::running, queued(refined(JobState::due))));
+    add(RowState::delayed,
+        queued(unless(is_parked(view.t), JobState::waiting, refined(JobState::scheduled))));
     add(RowState::running, state_number(JobState::running));
     add(RowState::done, state_number(JobState::done));
     add(RowState::dead, refined(JobState::dead));

@@ -20,10 +20,17 @@ enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 // The condition that a row is in the state; empty if all are. Ignores the table's `where`.
 [[nodiscard]] Sql in_state(const TableSql& t, RowState state);
 
+// The condition that a row is parked; see parked_time. "false" if the table cannot park jobs.
+[[nodiscard]] Sql is_parked(const TableSql& t);
+// Whether the table has a due_at column whose type can store parked_time.
+[[nodiscard]] bool can_park(const TableSql& t);
+// A placeholder with this time, for the due_at column.
+[[nodiscard]] Sql due_time_value(const TableSql& t, Timestamp time);
+
 struct JobView {
     TableSql t;
-    std::string dead_letter_queue = {}; // the queue whose waiting jobs are dead; empty: none
-    bool is_dead_letter_table = false;  // all waiting jobs are dead
+    std::string dead_letter_queue = {}; // the queue whose queued jobs are dead; empty: none
+    bool is_dead_letter_table = false;  // all queued jobs are dead
     // The jobs that heartbeats report. They are running if their rows look due.
     std::vector<RunningJob> running = {};
     bool cancelled_as_dead = false; // for retention, which treats both alike

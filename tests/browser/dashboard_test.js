@@ -236,6 +236,65 @@ const scenarios = {
         await check('redacted-doctor', 'redacts payload fields');
     },
 
+    async 'a workflow shows its graph, steps, progress and result, and its group is cancelled'() {
+        const db = ['--db', 'sqlite:flow.db'];
+        const push = (kind, ...args) => rowq(['push', ...db, '--kind', kind, ...args, '{}']);
+        rowq(['init', ...db]);
+        push('split', '--result');
+        for (const kind of ['convert', 'review', 'encode', 'scan']) {
+            push(kind, '--after', '1', '--group', 'import');
+        }
+        push('publish', '--after-group', 'import', '--after', '1');
+        rowq(['group', 'close', 'import', ...db]);
+        rowq(['group', 'open', markup, ...db]);
+        writeFile('flow.sh', `set -e
+            "$ROWQ" step fetch -- echo '{"owner": "ada@example.org"}'
+            case $ROWQ_KIND in
+                review) "$ROWQ" job sleep settle 0s
+                    "$ROWQ" job wait-for-event approved:ada@example.org --timeout 3d ;;
+                encode) "$ROWQ" job progress 40% 'video of ada@example.org'; sleep 600 ;;
+                scan) exit 65 ;;
+            esac`);
+        startRowq(['work', ...db, '--workers', '2', '--grace', '0s', '--exec', 'sh flow.sh']);
+        const node = (name) => page.locator('a.node', { hasText: name });
+        const tour = async (options, check) => {
+            await page.goto(`${await startDashboard([...db, ...options])}job?id=4`);
+            await check('progress', '40%');
+            await node(/job 3\s*waiting/).click();
+            await check('steps', 'times out in 3 d');
+            await node(/job 1\s*done/).click();
+            await check('result', 'has left the table');
+        };
+        await tour(['--redact', 'email'], async (_, text) => {
+            await see(text);
+            assert.doesNotMatch(await page.content(), /example\.org/);
+        });
+        const trusting = await startDashboard([...db, '--redact', 'email', '--show-errors']);
+        for (const path of ['job?id=4', 'workers', 'job/workflow?id=1']) {
+            const response = await page.request.get(`${trusting}api/${path}`);
+            assert.doesNotMatch(await response.text(), /owner|video/);
+        }
+        await tour([], async (name, text) => {
+            await see(text);
+            assert.doesNotMatch(await page.content(), /2200-/);
+            await audit(page, `workflow-${name}`);
+        });
+        await see('"ada@example.org"');
+        await openSection('Groups');
+        await see('2 of 4 ended');
+        await see(markup);
+        await audit(page, 'workflow-groups');
+        await link('import').click();
+        await button('Cancel group import').click();
+        await button('Cancel group').click();
+        await see('4 of 4 ended');
+        await node(/job 6\s*dead/).waitFor();
+        await audit(page, 'workflow-group');
+        await node('job 6').click();
+        await see('its parent, group import, is cancelled');
+        page.problems = page.problems.filter((text) => !text.includes('status of 404'));
+    },
+
     async 'an outage is shown and ends by itself, on a read-only table without control tables'() {
         const sql = (statement) => run('sqlite3', ['plain.db', statement]);
         sql('CREATE TABLE rowq_jobs (id INTEGER PRIMARY KEY, queue TEXT, priority INTEGER, ' +

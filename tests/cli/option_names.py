@@ -20,7 +20,7 @@ NAMES = {
         "c++ cli": "drain",
         # In C++, these are arguments or part of the handler.
         "cli toml": """all_queues ca_file db exec headers kind listen log_format password_command post
-            queue row_json secret_file table""",
+            queue row_json secret_file table with_parents""",
         "c++": """clock dialect max_workers middleware observer on_decode_error on_failure password
             use_control_tables""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
@@ -30,7 +30,8 @@ NAMES = {
     "kind": {
         "c++ toml": "aliases backoff max_attempts timeout",
         "c++": "middleware",
-        "toml": "ca_file cwd env exec headers name post retry_statuses secret_env secret_file",
+        "toml": """ca_file cwd env exec headers name post retry_statuses secret_env secret_file
+            with_parents""",
     },
     "schedule": {
         "c++ cli toml": """columns cron every headers kind max_missed missed overlap partition_key

@@ -152,6 +152,23 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/schedule/pause", R"({"name": "s"})").at("changed"), true);
     EXPECT_EQ(post("/schedule/resume", R"({"name": "s"})").at("changed"), true);
     EXPECT_EQ(get("/schedules").at("schedules").at(0).at("cron"), "@yearly");
+
+    shell("rowq push --queue flow --group g m >id && rowq push --after-group g c");
+    shell(work("--queue flow --drain --exec 'rowq step s -- echo 42'"));
+    const auto workflow = get("/job/workflow?id=" + lines("id").at(0));
+    EXPECT_EQ(workflow.at("result").at("value"), "42\n");
+    EXPECT_EQ(workflow.at("steps").size(), 1U);
+    EXPECT_EQ(Json::parse(run("rowq show --json $(cat id)").out).at("state"), "done");
+    EXPECT_EQ(get("/groups").at("groups").at(0), Json::parse(run("rowq group ls --json").out));
+    const auto callback = get("/group?name=g").at("graph").at("nodes").at(2).value("name", "");
+    EXPECT_EQ(get("/job?id=" + callback).at("state"), "waiting");
+    EXPECT_EQ(get("/job/workflow?id=" + callback).at("waits").size(), 1U);
+    EXPECT_EQ(run("rowq group results g").out, "42\n");
+    EXPECT_EQ(run("rowq group wait g --timeout 0s").status, 75);
+    EXPECT_EQ(post("/group/cancel", R"({"name": "x"})", 404).at("code"), "not_found");
+    EXPECT_EQ(post("/group/cancel", R"({"name": "g"})").at("cancelled"), 0);
+    EXPECT_EQ(run("rowq group wait g").status, 65);
+    shell("rowq group open empty && rowq group close empty && rowq group wait empty");
     EXPECT_EQ(succeeded.size(), document.at("paths").size());
 
     ui->signal(SIGTERM);

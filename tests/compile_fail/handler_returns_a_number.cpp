@@ -1,4 +1,4 @@
-// expect: a handler must return rowq::Outcome or void
+// expect: a handler must return rowq::Outcome, void, or a result
 #include <rowq/broker.hpp>
 
 #include <string>

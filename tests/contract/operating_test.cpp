@@ -695,43 +695,6 @@ TEST_P(SettlementEffects, do_not_run_if_the_job_is_no_longer_there) {
     }
 }
 
-TEST_P(SettlementEffects, a_source_learns_how_each_job_ends) {
-    using detail::claim::Ending;
-    struct Source final : detail::claim::EffectSource {
-        void add_effects(
-            const Id& job, Ending ending, detail::claim::Effects& effects) const noexcept override {
-            effects.push_back(record(to_string(job) + std::to_string(static_cast<int>(ending))));
-        }
-    };
-    insert_range(session(), 1, 5);
-    add({.id = 6, .due = far_future});
-    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '6', 'remove', 0, 0)");
-    detail::Handler handler;
-    handler.call = [](Delivery& delivery) {
-        const auto id = std::get<std::int64_t>(delivery.id());
-        if (id == 4) wait_for_stop_token(delivery);
-        return id == 1 ? ack() : id == 2 ? drop() : id == 3 ? dead_letter() : retry_after(1h);
-    };
-    detail::BrokerCore worker(database().url(), detail::Access::config(options()));
-    worker.add(
-        {.table = detail::TableSpec(detail::Access::description(mortal_jobs())),
-         .queue = "q",
-         .handler = handler,
-         .options = std::make_shared<detail::SubscriptionOptions>(),
-         .effects = {std::make_shared<Source>()}});
-    worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 4));
-    EXPECT_EQ(admin().cancel(4, 0ms), CancelResult::requested);
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after));
-    EXPECT_TRUE(eventually([&] { return has_no_requests(); }));
-    EXPECT_EQ(
-        ended(), "10"
-                 "21"
-                 "32"
-                 "43"
-                 "64");
-}
-
 class OperatingFifo : public Operating {};
 
 ROWQ_CASES(OperatingFifo, cases_where([](const Case& c) {

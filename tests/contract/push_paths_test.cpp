@@ -29,6 +29,8 @@ public:
                 text += sql[i];
             else if (const auto* number = std::get_if<std::int64_t>(&parameters[used++]))
                 text += std::to_string(*number);
+            else if (std::holds_alternative<Null>(parameters[used - 1]))
+                text += "NULL";
             else
                 text += literal(std::get<std::string>(parameters[used - 1]));
         }
@@ -92,6 +94,21 @@ TEST_P(PushPaths, each_job_can_have_its_own_queue_and_options) {
     batch.back().options.columns = {{"missing", 1}};
     EXPECT_TRUE(error_of([&] { publisher->push_many(batch); }));
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 26);
+}
+
+TEST_P(PushPaths, any_client_can_push_a_graph_in_its_own_transaction) {
+    open(database().url());
+    const auto own = database().connect();
+    TextClient client(*own);
+    for (const std::string end : {"ROLLBACK", "COMMIT"}) {
+        own->run("BEGIN");
+        const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.group = "g"});
+        EXPECT_TRUE(error_of([&] { publisher->push(client, "orphan", {.after = {999}}); }));
+        publisher->push(client, "join", {.after = parents, .after_group = "g"});
+        own->run(end);
+        for (const std::string table : {"rowq_jobs", "rowq_promises", "rowq_waits"})
+            EXPECT_EQ(session().number("SELECT count(*) FROM " + table), end == "COMMIT" ? 4 : 0);
+    }
 }
 
 TEST_P(PushPaths, any_client_can_push_in_its_own_transaction) {

@@ -162,6 +162,12 @@ private:
         if (scenario_.is_strict() && a.id > b.id && same_group(a, b) && first.committed() &&
             keeps_place)
             report("job {} overtook job {} in strict order", a.number, b.number);
+        const bool overlaps_parent =
+            a.parent == b.id ? start < b.redriven
+                             : b.parent == a.id && start < first.time.end && start < a.redriven;
+        if (overlaps_parent)
+            report(
+                "of jobs {} and {}, one started before its parent had ended", a.number, b.number);
         if (a.number != b.number) return;
         if (first.finished() || (first.settled_as == "dead_letter" && start < a.redriven))
             report("job {} ran again after {}", a.number, first.settled_as);

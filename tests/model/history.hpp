@@ -27,6 +27,7 @@ struct Job {
     std::string key = {}; // the partition key
     int priority = 0;
     bool delayed = false;
+    std::int64_t parent = 0; // its id
     std::string unique_key = {};
     OnConflict policy = OnConflict::keep;
 

@@ -162,12 +162,20 @@ private:
         }
         const bool fails = random_.percent(job.unique_key.empty() ? 25 : 50);
         const auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
+        if (scenario_.has_workflows && random_.percent(30) && !history_.jobs.empty()) {
+            job.parent = random_.pick(history_.jobs).id;
+            job.delayed = true;
+            note(fmt::format("job {} follows id {}", job.number, job.parent));
+        }
         // An explicit delay keeps all due times on one clock.
-        const PushOptions options{
+        PushOptions options{
             .kind = job.number % 3 == 0 ? "new" : "old",
             .delay = job.delayed ? 40ms : 0ms,
             .priority = job.priority,
             .partition_key = job.key};
+        if (scenario_.has_workflows) options.keep_result = 1h;
+        if (job.parent != 0) options.after = {job.parent};
+        options.run_anyway = job.parent != 0;
         auto& publisher =
             publishers_.try_emplace(job.queue, console_, table_, job.queue).first->second;
         job.pushed.begin = now();

@@ -78,6 +78,7 @@ struct Scenario {
             if (limit.concurrency || limit.rate) limits.push_back(limit);
         }
         routes_kinds = random.percent(70) && driver == Driver::handler;
+        has_workflows = random.percent(40);
     }
 
     [[nodiscard]] bool has_groups() const { return order >= Order::keys; }
@@ -111,6 +112,7 @@ struct Scenario {
               {keeps_done, "keep done"},
               {unique, "unique"},
               {routes_kinds, "kinds"},
+              {has_workflows, "workflows"},
               {operates, "operator"},
               {has_faults, "faults"}}) {
             if (on) text.append(", ").append(name);
@@ -134,10 +136,11 @@ struct Scenario {
     bool waits_for_batches;
     bool serializable;
     bool keeps_done;
-    bool unique;       // some pushes have a unique key
-    bool operates;     // an operator cancels, deletes, retries, redrives and pauses
-    bool has_faults;   // workers are killed, restarted and disconnected
-    bool routes_kinds; // and the first worker process does not know one of them
+    bool unique;        // some pushes have a unique key
+    bool operates;      // an operator cancels, deletes, retries, redrives and pauses
+    bool has_faults;    // workers are killed, restarted and disconnected
+    bool routes_kinds;  // and the first worker process does not know one of them
+    bool has_workflows; // jobs keep results, and some wait for a parent or sleep
     std::size_t keys;
     std::size_t workers; // per subscription
     std::vector<Limit> limits;

@@ -79,6 +79,7 @@ tests:
       - {series: 'rowq_jobs_settled_total{queue="old",kind="a",outcome="dead_letter"}', values: 1x40}
       - {series: 'rowq_queue_jobs{queue="q",state="retrying"}', values: 500x40}
       - {series: 'rowq_queue_jobs{queue="old",state="scheduled"}', values: 500x40}
+      - {series: 'rowq_queue_jobs{queue="old",state="waiting"}', values: 500x40}
     promql_expr_test:
       - expr: *firing
         eval_time: 40m
@@ -104,10 +105,10 @@ tests:
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="RowqNoWorkers"}', value: 1}
-          - {labels: '{alertname="RowqJobsWaiting"}', value: 1}
+          - {labels: '{alertname="RowqJobsOverdue"}', value: 1}
           - {labels: '{alertname="RowqQueuePaused"}', value: 1}
     alert_rule_test:
-      - alertname: RowqJobsWaiting
+      - alertname: RowqJobsOverdue
         eval_time: 20m
         exp_alerts:
           - exp_labels: {queue: q, severity: warning}

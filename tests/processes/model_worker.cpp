@@ -7,6 +7,7 @@
 
 #include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -153,7 +154,7 @@ private:
         std::vector<Outcome> outcomes;
         for (std::size_t i = 0; i < jobs.size(); ++i) {
             const auto at = jobs[i].find(' ') + static_cast<std::size_t>(deliveries[i].attempt());
-            const auto outcome = random.percent(5)
+            const auto outcome = random.percent(5) || sleeps(jobs[i], deliveries[i])
                                      ? snooze(short_delay)
                                      : outcome_of(at < jobs[i].size() ? jobs[i][at] : 'a');
             outcomes.push_back(outcome);
@@ -162,6 +163,15 @@ private:
                 outcome.delay() >= 1h ? "park" : rowq::to_string(outcome.kind()));
         }
         return outcomes;
+    }
+
+    // After an error, the job merely snoozes.
+    [[nodiscard]] bool sleeps(const std::string& job, const Delivery& delivery) const try {
+        if (scenario_.has_workflows && scenario_.driver != Driver::batch && std::stoi(job) % 4 == 0)
+            Workflow(delivery).sleep("nap", short_delay);
+        return false;
+    } catch (...) {
+        return true;
     }
 
     static Outcome outcome_of(char letter) {

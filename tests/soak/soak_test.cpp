@@ -1,6 +1,8 @@
 // Random faults hit three workers for a long time, with retries, schedules and limits on. No job or
 // scheduled run may be lost, no worker may hang, and the two that are never killed may not grow.
+// Two more workers run random workflows under the same faults.
 #include "soak/resources.hpp"
+#include "support/random_workflows.hpp"
 #include "support/relay_to.hpp"
 #include "support/stalls.hpp"
 #include "support/workers.hpp"
@@ -65,11 +67,14 @@ protected:
         first_run_ = admin.schedules().schedules.at(0).next_run.value();
         for (int i = 0; i < 3 && !sqlite(); ++i) relays_.emplace_back(database());
         for (const auto role : {plain, transactional, mortal}) start_worker(role);
+        flows_.emplace(database(), strategy(), static_cast<unsigned>(random_()));
+        for (auto& worker : flow_workers_) worker = flows_->start_worker(url_for(mortal));
     }
 
     // Adds jobs first, so that the fault meets claims, handlers and settlements.
     void inject_fault() {
         feed(3);
+        flows_->push_graph();
         pause(300ms);
         const auto from = monotonic_ns();
         const bool loses_locks = hurt();
@@ -89,6 +94,10 @@ protected:
         ASSERT_TRUE(eventually(
             4 * soon, [&] { return count("queue = 'q'") == 0; }, 250ms))
             << "jobs are stuck";
+        ASSERT_TRUE(eventually(
+            4 * soon, [&] { return flows_->unfinished() == 0; }, 250ms))
+            << "workflows are stuck";
+        resources_.add_process("workflows", flow_workers_.front()->pid());
         resources_.add_process("plain", workers_[plain]->pid());
         resources_.add_process("tx", workers_[transactional]->pid());
         if (!sqlite()) resources_.add("sessions", sessions(), 6);
@@ -104,6 +113,7 @@ protected:
         for (const auto& [pid, from, until] : excuses_) log.stopped(pid, from, until);
         EXPECT_EQ(log.problems(last_id_), "");
         check_ledger(log);
+        flows_->check();
         EXPECT_EQ(resources_.problems(), "");
         std::cout << fmt::format(
             "result: {} faults, {} jobs, {} runs, {} errors, {} lost replies, {} scheduled runs\n",
@@ -200,6 +210,8 @@ private:
     }
 
     bool replace_mortal() {
+        flow_workers_.back().reset();
+        flow_workers_.back() = flows_->start_worker(url_for(mortal));
         excuse_stalls();
         start_worker(mortal);
         return false;
@@ -207,8 +219,10 @@ private:
 
     void freeze(const Worker& worker) {
         worker.signal(SIGSTOP);
+        flow_workers_.front()->signal(SIGSTOP);
         pause(3 * short_lease / 2);
         worker.signal(SIGCONT);
+        flow_workers_.front()->signal(SIGCONT);
     }
 
     void hold_table_lock() {
@@ -302,6 +316,8 @@ private:
         static_cast<unsigned>(GetParam().server) * 10 + static_cast<unsigned>(strategy()))};
     std::list<RelayTo> relays_;
     std::array<std::unique_ptr<Worker>, 3> workers_;
+    std::optional<RandomWorkflows> flows_;
+    std::array<std::unique_ptr<Child>, 2> flow_workers_; // only the second is killed
     std::set<int> used_pids_;
     std::set<int> ledger_writers_;
     std::vector<Excuse> excuses_;

@@ -25,6 +25,17 @@ TEST(Heartbeat, keeps_ids_exact_and_moves_times_to_the_readers_clock) {
     EXPECT_TRUE(running[1].id == Id("7") && running[1].queue == "other");
 }
 
+TEST(Heartbeat, bounds_the_progress_that_it_reads) {
+    WorkerInfo read;
+    decode_status(
+        R"({"subscriptions":[{"running":[{"id":1,"progress":{"fraction":1e300,"message":")" +
+            std::string(9'000, 'x') + R"("}}]}]})",
+        read);
+    const auto progress = read.subscriptions.at(0).running.at(0).progress.value();
+    EXPECT_EQ(progress.fraction, 1);
+    EXPECT_EQ(progress.message, std::string(200, 'x') + "...");
+}
+
 TEST(Heartbeat, ignores_what_it_cannot_read) {
     for (const char* status :
          {"", "null", "[1]", R"({"subscriptions":7})", R"({"subscriptions":[{"running":[{}]}]})",

@@ -6,7 +6,7 @@ import { h } from './dom.js';
 import { plural } from './format.js';
 import { navigate, reload } from './navigation.js';
 
-export const waitingStates = ['due', 'deferred', 'scheduled', 'retrying'];
+export const queuedStates = ['due', 'deferred', 'scheduled', 'retrying', 'waiting'];
 
 const pendingButtons = new WeakSet();
 
@@ -69,6 +69,22 @@ export function scheduleButtons(info, { name, paused }) {
     ];
 }
 
+export function cancelGroupButton(info, { name, pending, complete }) {
+    const action = async () => {
+        const content = [
+            facts([['group', h('span.name', name)], ['pending', plural(pending, 'member')]]),
+            h('p', 'Its unfinished members are cancelled, even running ones, and nobody can add ',
+                'to it. Only its completion callbacks run. This cannot be undone.'),
+        ];
+        if (!(await confirm('Cancel group?', content, 'Cancel group', 'danger'))) return;
+        const { cancelled, requested } = await post('group/cancel', { name });
+        const rest = requested > 0 ? ` Asked ${plural(requested, 'running job')} to stop.` : '';
+        toast(`Cancelled ${plural(cancelled, 'job')}.${rest}`);
+    };
+    return !complete &&
+        actionButton(info, 'Cancel', action, { name: `Cancel group ${name}`, kind: 'danger' });
+}
+
 const operations = {
     retry: { verb: 'Retry', past: 'Retried', effect: 'They become due now.', kind: 'primary' },
     run: {
@@ -81,7 +97,7 @@ const operations = {
     redrive: {
         verb: 'Redrive',
         past: 'Redrove',
-        effect: 'They become due now, at attempt 1, and keep their error history.',
+        effect: 'They start again at attempt 1, and keep their error history.',
         kind: 'primary',
     },
     cancel: { verb: 'Cancel', past: 'Cancelled', effect: 'They will not run.', kind: 'danger' },
@@ -121,11 +137,11 @@ const stopMessages = {
 };
 
 /** The actions that the job's state allows. */
-export function jobButtons(info, { id, state }) {
+export function jobButtons(info, { id, state, parked_column: isParked }) {
     const makeDue = (operation) => async () => {
         const { count } = await post(`jobs/${operation}`, { filter: { ids: [id] } });
         if (count === 0) toast(nothingChanged, 'warning');
-        else toast('The job is due now.');
+        else toast(isParked ? 'The job waits again.' : 'The job is due now.');
     };
     const stop = (operation, effect) => async () => {
         const label = `${operations[operation].verb} job`;
@@ -147,7 +163,7 @@ export function jobButtons(info, { id, state }) {
         state === 'retrying' && actionButton(info, 'Retry now', makeDue('retry'), primary),
         ['dead', 'cancelled'].includes(state) &&
             actionButton(info, 'Redrive', makeDue('redrive'), primary),
-        [...waitingStates, 'running'].includes(state) &&
+        [...queuedStates, 'running'].includes(state) &&
             actionButton(info, 'Cancel', stop('cancel', cancelEffect)),
         actionButton(info, 'Delete', stop('delete', operations.delete.effect), { kind: 'danger' }),
     ];

@@ -36,6 +36,12 @@ export function get(path, parameters, fresh) {
     return request(url(path, parameters), { headers, signal: AbortSignal.timeout(60_000) });
 }
 
+/** For catch(): turns an ApiError with this code into null. */
+export const nullIf = (code) => (error) => {
+    if (error.code !== code) throw error;
+    return null;
+};
+
 export function post(path, body) {
     return request(path, {
         method: 'POST',

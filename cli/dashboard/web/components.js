@@ -8,7 +8,7 @@ export const none = () => h('span.muted', '–');
 /** `tone` is a job state, or 'good', 'warning', 'bad' or 'neutral'. */
 export const badge = (text, tone) => h('span.badge', { 'data-tone': tone }, text);
 
-export const stateBadge = (state) => badge(state, state);
+export const stateBadge = (state) => badge(state.replace('_', ' '), state);
 
 export const time = (text) => h('span.nowrap', { title: text }, relativeTime(text));
 

@@ -5,6 +5,8 @@ const isPresent = (value) => value !== null && value !== undefined && value !== 
 // These are assigned as properties instead of attributes.
 const properties = ['onclick', 'onchange', 'onsubmit', 'chartData', 'checked', 'indeterminate'];
 
+const svgTags = ['svg', 'path', 'foreignObject'];
+
 /**
  * Creates an element: h('a.muted', {href}, 'text'). The attributes are optional. Children may be
  * nested arrays, and null, undefined and false are left out. `data-key` names an element for
@@ -12,8 +14,10 @@ const properties = ['onclick', 'onchange', 'onsubmit', 'chartData', 'checked', '
  */
 export function h(selector, ...children) {
     const [tag, ...classes] = selector.split('.');
-    const element = document.createElement(tag);
-    if (classes.length > 0) element.className = classes.join(' ');
+    const element = svgTags.includes(tag)
+        ? document.createElementNS('http://www.w3.org/2000/svg', tag)
+        : document.createElement(tag);
+    if (classes.length > 0) element.setAttribute('class', classes.join(' '));
     const attributes = children[0]?.constructor === Object ? children.shift() : {};
     for (const [name, value] of Object.entries(attributes)) {
         if (properties.includes(name)) element[name] = value;

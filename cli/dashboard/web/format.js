@@ -16,6 +16,8 @@ export const number = (value) => value.toLocaleString('en-US', { maximumFraction
 
 export const plural = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 
+export const percent = (fraction) => `${Math.round(100 * fraction)}%`;
+
 export function duration(seconds) {
     if (seconds <= 0) return '0 s';
     if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;

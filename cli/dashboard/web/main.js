@@ -12,13 +12,15 @@ import { listenForShortcuts } from './keyboard.js';
 import { currentPage, interceptLinks, navigate } from './navigation.js';
 import * as doctor from './pages/doctor.js';
 import * as errors from './pages/errors.js';
+import * as group from './pages/group.js';
+import * as groups from './pages/groups.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
 import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
 
-const pages = { '': queues, jobs, job, errors, schedules, workers, doctor };
+const pages = { '': queues, jobs, job, groups, group, errors, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 
@@ -132,7 +134,7 @@ function showStatus(failed) {
 }
 
 function openPage() {
-    const section = { '': './', job: 'jobs' }[currentPage()] ?? currentPage();
+    const section = { '': './', job: 'jobs', group: 'groups' }[currentPage()] ?? currentPage();
     for (const link of document.querySelectorAll('.top-bar nav a')) {
         link.setAttribute('aria-current', link.getAttribute('href') === section && 'page');
     }

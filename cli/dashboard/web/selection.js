@@ -1,5 +1,5 @@
 // Check boxes on a list of jobs, and the actions on the checked ones.
-import { bulkButton, waitingStates } from './actions.js';
+import { bulkButton, queuedStates } from './actions.js';
 import { h } from './dom.js';
 import { redraw } from './navigation.js';
 
@@ -29,8 +29,8 @@ const actions = [
     ['redrive', 'Redrive', ['dead', 'cancelled']],
     ['retry', 'Retry', ['retrying']],
     ['run', 'Run', ['scheduled']],
-    ['cancel', 'Cancel', waitingStates],
-    ['delete', 'Delete', [...waitingStates, 'done', 'dead', 'cancelled', 'other']],
+    ['cancel', 'Cancel', queuedStates],
+    ['delete', 'Delete', [...queuedStates, 'done', 'dead', 'cancelled', 'other']],
 ];
 
 /** Also deselects the jobs that have left the page or changed their state. */

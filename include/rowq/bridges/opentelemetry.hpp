@@ -6,6 +6,7 @@
 #include <rowq/error.hpp>
 #include <rowq/middleware.hpp>
 #include <rowq/trace_context.hpp>
+#include <rowq/workflow.hpp>
 
 #include <cxxabi.h>
 #include <opentelemetry/trace/propagation/http_trace_context.h>
@@ -112,6 +113,9 @@ public:
     } catch (const std::exception& error) {
         fail(type_name(error), error.what());
         throw;
+    } catch (const Suspended&) {
+        set("messaging.rowq.outcome", "waiting");
+        throw;
     } catch (...) {
         fail("_OTHER", "");
         throw;
@@ -203,7 +207,9 @@ public:
         for (const auto& job : call.jobs) {
             if (!job.outcome) continue;
             const auto kind = job.outcome->kind();
-            if (single) span.set("messaging.rowq.outcome", to_string(kind));
+            if (single)
+                span.set(
+                    "messaging.rowq.outcome", job.outcome->waits() ? "waiting" : to_string(kind));
             if (kind == Outcome::Kind::retry || kind == Outcome::Kind::retry_after ||
                 kind == Outcome::Kind::dead_letter)
                 span.fail(to_string(kind), "");

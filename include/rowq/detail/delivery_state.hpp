@@ -60,6 +60,7 @@ public:
     [[nodiscard]] virtual bool maybe_lost() const noexcept { return lost(); }
     [[nodiscard]] virtual bool cancelled() const noexcept { return false; }
     [[nodiscard]] virtual bool timed_out() const noexcept { return false; }
+    virtual void set_progress(double /*fraction*/, std::string_view /*message*/) {}
 
     // Returns the transaction in which the job will be acked. Called at most once.
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }

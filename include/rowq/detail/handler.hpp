@@ -112,20 +112,32 @@ template <class F, class JobType>
     if constexpr (std::is_void_v<Result>) {
         invoke(handler, std::forward<First>(job), delivery, tx);
         if (!owns_delivery<F>) outcome = ack();
-    } else {
+    } else if constexpr (std::is_same_v<Result, Outcome>) {
         outcome = invoke(handler, std::forward<First>(job), delivery, tx);
+    } else {
+        delivery.set_result(invoke(handler, std::forward<First>(job), delivery, tx));
+        outcome = ack();
     }
     if constexpr (takes_tx<F>) check_not_moved(tx);
     return outcome;
 }
 
+// A handler that returns false or an Outcome::Kind does not mean to ack its job.
+template <class T>
+concept ResultValue = std::is_object_v<T> && !std::is_same_v<T, bool> &&
+                      !std::is_same_v<T, Outcome> && !std::is_same_v<T, Outcome::Kind> &&
+                      !std::is_base_of_v<MissingCodec, DefaultCodec<OwningType<T>>>;
+
 template <class Result, bool settles_itself>
 [[nodiscard]] consteval bool check_result() {
     constexpr bool called = !std::is_function_v<std::remove_pointer_t<Result>>;
-    constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome>;
+    constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
+                           ResultValue<std::remove_cvref_t<Result>>;
     constexpr bool settled_once = std::is_void_v<Result> || !settles_itself;
     static_assert(called, "missing parentheses: return rowq::retry(), not rowq::retry");
-    static_assert(!called || known, "a handler must return rowq::Outcome or void");
+    static_assert(
+        !called || known,
+        "a handler must return rowq::Outcome, void, or a result that has a codec (see <rowq/json.hpp>) and is not bool");
     static_assert(
         !called || !known || settled_once,
         "a handler that takes rowq::Delivery by value must settle it and return void");

@@ -39,6 +39,7 @@ constexpr std::array checks{
     Check{"workers", check_workers, as_worker},
     Check{"pauses", check_pauses, as_worker},
     Check{"schedules", check_schedules, as_worker},
+    Check{"waits", check_waits, as_worker},
     Check{"fifo_groups", check_fifo_groups, as_worker}};
 
 Finding unreachable_database(const Error& error) {

@@ -287,6 +287,11 @@ std::optional<std::string> Examination::largest_queue() try {
     return std::nullopt;
 }
 
+std::string table_option(const Examination& exam) {
+    const auto& table = exam.described().table.name();
+    return table == "rowq_jobs" ? "" : " --table " + shell_word(table);
+}
+
 Evidence about_queue(const std::string& queue, Evidence facts) {
     if (!queue.empty()) facts.insert(facts.begin(), {"queue", queue});
     return facts;

@@ -189,6 +189,12 @@ void check_fifo_groups(Examination& exam);
 // progress.cpp: whether jobs get done, whatever the cause may be.
 void check_progress(Examination& exam);
 
+// waits.cpp: whether waiting jobs will ever run.
+void check_waits(Examination& exam);
+
+// Without this option, a pasted command would change a job or queue of the default table.
+[[nodiscard]] std::string table_option(const Examination& exam);
+
 // Puts the queue first, unless it has no name because the table has no queue column.
 [[nodiscard]] Evidence about_queue(const std::string& queue, Evidence facts);
 

@@ -367,8 +367,14 @@ private:
         }
         const auto job = find_job_summary(*tables_, blocker);
         return !job || reason.code == "deferred" ||
-               (is_waiting(job->state) && job->due_at <= now() + max_age_) ||
+               (is_queued(job->state) && job->due_at <= now() + max_age_) ||
                job->state == JobState::running || job->state == JobState::done;
+    }
+
+    [[nodiscard]] bool is_behind_waiting_job(const Reason& reason) const {
+        const auto job =
+            reason.blocking_job ? find_job_summary(*tables_, *reason.blocking_job) : std::nullopt;
+        return job && job->state == JobState::waiting;
     }
 
     // Whether the job has a place in a line that moves. One that workers pass over has none.
@@ -401,6 +407,13 @@ private:
         const auto obstacle = std::ranges::find_if(
             reasons, [&](const Reason& reason) { return is_obstacle(reason, job); });
         if (obstacle != reasons.end()) return *obstacle;
+        if (is_behind_waiting_job(first)) { // check_waits() tells whether that can end
+            add(
+                {"behind_waiting_job", Severity::info,
+                 "due jobs are held up by a waiting job before them", evidence_of(job, first),
+                 first.fix});
+            return std::nullopt;
+        }
         if (!waits_its_turn(job, reasons)) return first;
         if (is_old(job) && job.due_since && !job.deferred)
             add(

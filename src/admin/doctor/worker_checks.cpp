@@ -24,12 +24,6 @@ namespace {
 // The queues with dead jobs that are searched for blocked FIFO groups, with one query each.
 constexpr std::size_t max_fifo_queues = 50;
 
-// Without this option, a pasted command would change a job or queue of the default table.
-std::string table_option(const Examination& exam) {
-    const auto& table = exam.described().table.name();
-    return table == "rowq_jobs" ? "" : " --table " + shell_word(table);
-}
-
 std::string queue_option(const std::string& queue) {
     return queue.empty() ? "" : " --queue " + shell_word(queue);
 }
@@ -272,9 +266,9 @@ void check_fifo_groups(Examination& exam) {
     if (!described.has_dead_state()) return;
     std::size_t searched = 0, blocked = 0;
     for (const auto& queue : exam.stats().queues) {
-        const auto waiting =
-            queue.due.value + queue.deferred.value + queue.scheduled.value + queue.retrying.value;
-        if (queue.dead.value + queue.cancelled.value == 0 || waiting == 0) continue;
+        const auto queued = queue.due.value + queue.deferred.value + queue.scheduled.value +
+                            queue.retrying.value + queue.waiting.value;
+        if (queue.dead.value + queue.cancelled.value == 0 || queued == 0) continue;
         TableSpec table = described;
         if (table.keyed() && is_strict_by_key(exam.live(), queue.queue))
             table.order_by_key(FifoOrder::strict);

@@ -3,6 +3,7 @@
 #include "admin/explain/facts.hpp"
 #include "admin/explain/reasons.hpp"
 #include "admin/job_list.hpp"
+#include "admin/workflows.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "db/ofd_file_locks.hpp"
@@ -465,6 +466,7 @@ private:
     void inspect_readable_table();
     void describe_table(const Target& target);
     void read_row(const JobTables& tables);
+    void read_workflow(const JobTables& tables);
     void look_for_invalid_id(const Target& target);
     void find_earlier_jobs(const JobTables& tables);
 
@@ -505,6 +507,7 @@ void FactGatherer::inspect_readable_table() {
     if (auto id = canonical_id(target, facts_.id)) {
         facts_.id = std::move(*id);
         read_row(tables);
+        notes_.attempt("read the job's result and waits", [&] { read_workflow(tables); });
     }
     if (!facts_.job) facts_.row_security = own_row_security(target);
     if (!facts_.job) return look_for_invalid_id(target);
@@ -528,7 +531,7 @@ void FactGatherer::inspect_readable_table() {
                 target.database, target.table, facts_.job.value().queue,
                 as_text(facts_.columns.partition_key));
         });
-    if ((state == JobState::due || state == JobState::scheduled) && !facts_.columns.queue_is_null)
+    if (is_queued(state) && !facts_.columns.queue_is_null)
         notes_.attempt("find the jobs ahead", [&] { find_earlier_jobs(tables); });
 }
 
@@ -567,6 +570,22 @@ void FactGatherer::read_row(const JobTables& tables) {
     if (awaited.rows() == 0) return;
     facts_.awaited_job = query::decode_id(select, awaited.at(0, 0));
     facts_.awaited_key = as_text(awaited.at(0, 1));
+}
+
+void FactGatherer::read_workflow(const JobTables& tables) {
+    const JobState state = facts_.job ? facts_.job->state : JobState::done;
+    if (state != JobState::waiting && !is_finished(state)) return;
+    WorkflowReader reader(tables);
+    if (!reader.is_available()) return;
+    const auto job = rowq::to_string(facts_.id);
+    if (state == JobState::done) {
+        const auto& node = reader.node(sql::scope::of(sql::scope::job, job));
+        if (node.promise && node.ended) facts_.result = reader.store().result_of(*node.promise);
+        return;
+    }
+    facts_.waits = reader.waits_of(job);
+    for (const auto& row : reader.store().jobs({job})) facts_.died_with_parent = row.second.doomed;
+    if (state == JobState::waiting && facts_.waits->empty()) read_row(tables); // it may have woken
 }
 
 void FactGatherer::look_for_invalid_id(const Target& target) {

@@ -85,6 +85,11 @@ struct JobFacts {
     std::optional<HeldLock> key_lock = {};
     std::optional<HeldLock> row_waiters = {}; // row-lock strategy: sessions that wait for the row
 
+    // The job's workflow.
+    std::optional<JobResult> result = {};           // without its value
+    std::optional<std::vector<JobWait>> waits = {}; // empty if they were not read
+    bool died_with_parent = false;
+
     // Other jobs.
     std::optional<Id> running_with_lock_key = {};
     std::optional<Id> running_with_partition_key = {};

@@ -97,6 +97,14 @@ std::string or_terminate(const HeldLock& lock, const std::string& advice) {
         holder.terminate);
 }
 
+constexpr std::size_t max_named_waits = 5;
+
+// Converts the text of an id to the type of another id from the same table.
+Id id_like(const Id& example, const std::string& text) {
+    const auto number = parse_number<std::int64_t>(text);
+    return number && std::holds_alternative<std::int64_t>(example) ? Id(*number) : Id(text);
+}
+
 // Builds the reasons for one job. Each add_*() method appends its reason only if it applies.
 class ReasonList {
 public:
@@ -116,6 +124,8 @@ private:
     bool add_in_flight();
 
     void add_missing();
+    void add_kept_result(const JobResult& result);
+    void add_failed_parents();
     void add_dead(bool moved);
     void add_recorded_decode_error();
     void add_cancel_request();
@@ -129,6 +139,9 @@ private:
     void add_self_deadlock();
     void add_lease(Timestamp until, const LiveState::Running* running);
     void add_delay();
+    void add_waits();
+    void add_wait(const JobWait& wait);
+    void add_group_wait(const JobGroup& group);
     void add_pause();
     void add_limit(const ReachedLimit& reached);
     void add_table_locks();
@@ -185,6 +198,7 @@ std::vector<Reason> ReasonList::decide() && {
     }
     // A head that is merely due waits for the same things as this job, so those come first.
     const bool head_is_due = facts_.fifo_head && facts_.fifo_head->job.state == JobState::due;
+    add_waits();
     add_delay();
     add_pause();
     add_table_locks();
@@ -223,6 +237,8 @@ bool ReasonList::add_absent() {
              "The row does not meet the `where` of the table's description.",
              "If the row is a job, correct the row or the condition.",
              {{"where", facts_.table_filter}}});
+    } else if (facts_.result) {
+        add_kept_result(*facts_.result);
     } else {
         add_missing();
     }
@@ -275,7 +291,51 @@ void ReasonList::add_missing() {
     reasons_.push_back(std::move(reason));
 }
 
+void ReasonList::add_kept_result(const JobResult& result) {
+    using enum ResultState;
+    const std::string state(to_string(result.state));
+    reasons_.push_back(
+        {result.state == dropped   ? "done"
+         : result.state == deleted ? "missing"
+                                   : state,
+         fmt::format(
+             "The job has ended{}, and its result is kept: {}.",
+             facts_.job ? "" : " and left the table", state),
+         fmt::format("Read it with {}.", command("result", facts_.id)),
+         known_facts({{"result", state}, {"error", result.error}})});
+}
+
+void ReasonList::add_failed_parents() {
+    if (!facts_.died_with_parent || !facts_.waits) return;
+    for (const auto& wait : *facts_.waits) {
+        if (!wait.failed || reasons_.size() == max_named_waits) continue;
+        const WorkflowNode& parent = wait.target;
+        const bool is_job = parent.type == WorkflowNode::Type::job;
+        Reason reason{
+            "parent_failed",
+            fmt::format(
+                "The job is dead, because its parent, {} {}, {} {}.", to_string(parent.type),
+                parent.name, parent.state == "failed" ? "has" : "is", parent.state),
+            "That parent cannot succeed any more: push both again.",
+            {{is_job ? "parent" : "group", parent.name}, {"state", parent.state}}};
+        if (is_job) reason.blocking_job = id_like(facts_.id, parent.name);
+        if (is_job && (parent.state == "dead" || parent.state == "cancelled"))
+            reason.fix = fmt::format(
+                "Find the cause with {}. Then {} revives this job too.",
+                command("explain", parent.name), command("redrive", parent.name));
+        else if (parent.state == "failed")
+            reason.fix = fmt::format(
+                "Find the failed members with {}. Redriving them revives this job too.",
+                command("group show " + shell_operand(parent.name)));
+        reasons_.push_back(std::move(reason));
+    }
+}
+
 bool ReasonList::add_finished() {
+    if (facts_.result) {
+        add_kept_result(*facts_.result);
+        return true;
+    }
     if (job().state == JobState::done) {
         const bool cancelled = job().last_error == cancelled_message;
         reasons_.push_back(
@@ -286,7 +346,8 @@ bool ReasonList::add_finished() {
     }
     const bool moved = is_in_dead_letter();
     if (sql::base_state(job().state) != JobState::dead && !moved) return false;
-    add_dead(moved);
+    add_failed_parents();
+    if (reasons_.empty()) add_dead(moved);
     add_rejections();
     add_recorded_decode_error();
     return true;
@@ -512,6 +573,79 @@ bool ReasonList::add_excluded() {
             {"no_queue", "The row's queue is NULL, so no subscription reads it.",
              "Set the row's queue, or give the table's description a `null_queue`."});
     return reasons_.size() > before;
+}
+
+void ReasonList::add_waits() {
+    if (job().state != JobState::waiting) return;
+    if (!facts_.waits)
+        return reasons_.push_back(
+            {"waiting",
+             "The job is waiting, but rowq_waits and rowq_promises cannot be read to say for what.",
+             fmt::format("Grant access to them, or run {}.", command("migrate"))});
+    const auto& waits = *facts_.waits;
+    if (waits.empty())
+        return reasons_.push_back(
+            {"waiting_for_nothing",
+             "The job is marked as waiting, but no wait is stored, so nothing will wake it.",
+             fmt::format(
+                 "Restore rowq_waits, set its due time with SQL, or run {}.",
+                 command("cancel", facts_.id))});
+    const auto open = static_cast<std::size_t>(std::ranges::count(waits, false, &JobWait::ended));
+    for (std::size_t i = 0; i < std::min(open, max_named_waits); ++i) add_wait(waits[i]);
+    if (open > max_named_waits)
+        reasons_.back().evidence.emplace_back("more_waits", std::to_string(open - max_named_waits));
+    if (open > 0) return;
+    const auto failed = std::ranges::find(waits, true, &JobWait::failed);
+    const auto& target = (failed == waits.end() ? waits.front() : *failed).target;
+    reasons_.push_back(
+        {"waiting_for_worker",
+         "The job's wait has ended, and a worker of its table has yet to notice.",
+         "If this lasts, start a worker that is newer than 0.9, and read its log.",
+         {{std::string(to_string(target.type)), target.name}, {"state", target.state}}});
+}
+
+void ReasonList::add_wait(const JobWait& wait) {
+    const WorkflowNode& target = wait.target;
+    if (target.group) return add_group_wait(*target.group);
+    if (target.type == WorkflowNode::Type::job)
+        return reasons_.push_back(
+            {"waiting_for_job",
+             fmt::format("The job waits for job {}, which is {}.", target.name, target.state),
+             fmt::format("Wait, or see {}.", command("explain", target.name)),
+             known_facts({{"job", target.name}, {"state", target.state}, {"kind", target.kind}}),
+             id_like(facts_.id, target.name)});
+    const auto until = wait.deadline ? time_in_seconds(*wait.deadline) : "";
+    const auto period = wait.deadline
+                            ? "for another " + rounded_duration(*wait.deadline - facts_.now)
+                            : "without a timeout";
+    if (target.type == WorkflowNode::Type::sleep)
+        return reasons_.push_back(
+            {"sleeping", fmt::format("The job sleeps {}, in its step {}.", period, target.name),
+             "Wait.", known_facts({{"sleep", target.name}, {"until", until}})});
+    reasons_.push_back(
+        {"waiting_for_event",
+         fmt::format("The job waits for the event {}, {}.", target.name, period),
+         fmt::format(
+             "Wait, or send it with {}.", command("event send " + shell_operand(target.name))),
+         known_facts({{"event", target.name}, {"until", until}})});
+}
+
+void ReasonList::add_group_wait(const JobGroup& group) {
+    const auto name = shell_operand(group.name);
+    reasons_.push_back(
+        {"waiting_for_group",
+         fmt::format(
+             "The job waits for group {}, which {}has {} pending member{}.", group.name,
+             group.closed ? "" : "is still open and ", group.pending,
+             group.pending == 1 ? "" : "s"),
+         group.closed
+             ? fmt::format("Wait, or see {}.", command("group show " + name))
+             : fmt::format("Once it has all its members, run {}.", command("group close " + name)),
+         {{"group", group.name},
+          {"state", std::string(group_state(group))},
+          {"pending", std::to_string(group.pending)},
+          {"done", std::to_string(group.done)},
+          {"failed", std::to_string(group.failed)}}});
 }
 
 void ReasonList::add_delay() {
@@ -965,7 +1099,7 @@ bool ReasonList::is_in_dead_letter() const {
     const auto& queue = job().queue;
     if (sql::base_state(job().state) == JobState::dead)
         return facts_.in_dead_letter_table || (!queue.empty() && queue == facts_.dead_letter);
-    const bool waits = is_waiting(job().state);
+    const bool waits = is_queued(job().state);
     if (!waits || queue.empty() || !subscribers_.empty()) return false;
     for (const auto& worker : facts_.live.workers) {
         if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) > 0)

@@ -1,4 +1,4 @@
-// Settlement effects: statements that commit in the transaction that ends a job.
+// Settlement effects: statements that commit in the transaction that ends or parks a job.
 //
 // They follow the change of the job's row, and run only if that change found the row, so a worker
 // that has lost its claim causes none. If one fails, so does the settlement. The effects of all jobs
@@ -19,25 +19,17 @@ namespace rowq::detail::claim {
 struct Effect {
     db::Query query;
     db::Parameters parameters;
+    // In place of `query`: an insert of 1, 2, 4, .. rows. Consecutive effects with the same one are
+    // sent as few statements.
+    std::shared_ptr<const std::vector<db::Query>> inserts = {};
 };
 using Effects = std::vector<Effect>;
 
 // Appends the effects to `calls`, which then refer to them.
-inline std::vector<db::Call> effect_calls(
-    const Effects& effects, std::vector<db::Call> calls = {}) {
-    for (const auto& effect : effects) calls.push_back({&effect.query, effect.parameters});
-    return calls;
-}
+[[nodiscard]] std::vector<db::Call> effect_calls(
+    std::span<const Effect> effects, std::vector<db::Call> calls = {});
 
 // How a job ends. `dead` includes dead letters. `cancelled` and `deleted` are an operator's actions.
 enum class Ending : std::uint8_t { acked, dropped, dead, cancelled, deleted };
-
-// A feature that has to record the end of jobs. Called on any thread, without I/O.
-class EffectSource {
-public:
-    virtual ~EffectSource() = default;
-    virtual void add_effects(const Id& job, Ending ending, Effects& effects) const noexcept = 0;
-};
-using EffectSources = std::vector<std::shared_ptr<const EffectSource>>;
 
 } // namespace rowq::detail::claim

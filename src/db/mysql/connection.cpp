@@ -66,7 +66,7 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     try {
         return run_once(calls, frame);
     } catch (const Error& error) {
-        if (!retries_lock_wait(frame, error) || std::ranges::any_of(calls, needs_binding)) throw;
+        if (!retries_lock_wait(frame, error) || !fit_one_message(calls)) throw;
         return retry_while_locked({calls, frame}, resumes, error);
     }
 }
@@ -109,7 +109,7 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
     check_connected();
     if (calls.empty() && !frame.begin && !frame.commit) return {};
     if (session_state_.active()) suspend_session_state({calls, frame});
-    if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
+    if (!fit_one_message(calls)) return run_one_by_one(calls, frame);
     const bool was_in_transaction = is_open();
     // Moving a row to another table requires checking the row counts before COMMIT is sent.
     const bool late_commit = frame.commit && moves_rows({calls, frame});
@@ -297,7 +297,7 @@ Result MysqlConnection::run_bound(const Call& call) {
     return command(text, false, call.from_user);
 }
 
-// Like run(), with a round trip for each call, because a bound call cannot share a message.
+// Like run(), with a round trip for each call.
 Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame) {
     if (!frame.begin && !is_open()) frame.begin = frame.commit = true;
     try {

@@ -236,6 +236,16 @@ bool needs_binding(const Call& call) {
     return !has_list;
 }
 
+bool fit_one_message(std::span<const Call> calls) {
+    constexpr std::size_t max_bytes = 1'500'000; // escaping can double it
+    std::size_t bytes = 0;
+    for (const Call& call : calls) {
+        if (needs_binding(call)) return false;
+        for (const auto& value : call.parameters) bytes += size_of(value);
+    }
+    return calls.size() == 1 || bytes <= max_bytes;
+}
+
 PositionalStatement to_positional(
     std::string_view statement, std::size_t values, bool backslash_escapes) {
     PositionalStatement positional;

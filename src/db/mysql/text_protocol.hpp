@@ -25,6 +25,8 @@ void append_statement(std::string& text, std::string_view statement, const Param
 // user's values, and for a value whose literal might exceed max_allowed_packet, unless the
 // statement has a list parameter, which cannot be bound.
 [[nodiscard]] bool needs_binding(const Call& call);
+// False if one of the calls needs binding, or together they might exceed max_allowed_packet.
+[[nodiscard]] bool fit_one_message(std::span<const Call> calls);
 
 // A statement whose placeholders are plain question marks, as MySQL requires.
 struct PositionalStatement {

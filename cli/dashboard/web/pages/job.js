@@ -1,27 +1,26 @@
-// One job: why it is not running, its payload, its failures and its row.
+// One job: why it is not running, its workflow, its payload, its failures and its row.
 import { jobButtons } from '../actions.js';
+import { nullIf } from '../api.js';
 import {
     card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, redactionNote,
     stateBadge, textBlock, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { prettyJson } from '../json_text.js';
+import { graphCard, groupCard, progressCard, resultCard, stepsCard } from '../workflow.js';
 
 export async function load({ get, query }) {
     const parameters = { id: query.get('id') ?? '' };
-    const nullIfMissing = (error) => {
-        if (error.code !== 'not_found') throw error;
-        return null;
-    };
-    const [job, explanation] = await Promise.all([
-        get('job', parameters).catch(nullIfMissing),
+    const [job, explanation, workflow] = await Promise.all([
+        get('job', parameters).catch(nullIf('not_found')),
         // The rest of the page is still useful if only the explanation fails.
         get('job/explanation', parameters).catch((error) => ({
             reasons: [],
             notes: [`There is no explanation: ${error.message.replaceAll('`', "'")}`],
         })),
+        get('job/workflow', parameters).catch((error) => ({ error })),
     ]);
-    return { job, explanation };
+    return { job, explanation, workflow };
 }
 
 // Fixes and notes put commands in backticks. Stored text in them never has a backtick.
@@ -29,13 +28,13 @@ const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code',
 
 function explanationCard(job, { reasons, notes }, info) {
     const reasonItem = (reason) =>
-        h('li', { 'data-key': reason.code },
+        h('li', { 'data-key': `${reason.code} ${reason.blocking_job}` },
             h('p.message', info.hides_errors ? h('code', reason.code) : reason.message),
             reason.fix && h('p.fix', withCode(reason.fix)),
-            reason.blocking_job && h('p', 'It waits for job ', jobLink(reason.blocking_job), '.'),
+            reason.blocking_job && h('p', 'It depends on job ', jobLink(reason.blocking_job), '.'),
             evidence(reason.evidence));
-    const isWaiting = !['running', 'done'].includes(job.state);
-    return card(isWaiting ? 'Why is this job not running?' : 'Status',
+    const isIdle = !['running', 'done'].includes(job.state);
+    return card(isIdle ? 'Why is this job not running?' : 'Status',
         h('ul.entries', reasons.map(reasonItem)),
         !info.hides_errors && notes.map((note) => h('p.note', withCode(note))));
 }
@@ -74,18 +73,28 @@ const detailsCard = (job, info) =>
         ['Table', info.table],
     ]));
 
-function rowCard({ columns = {} }) {
-    const cell = (value) => {
+function rowCard({ columns = {}, parked_column: parked }) {
+    const cell = (name, value) => {
+        if (name === parked) return h('span.muted', 'none until its wait has ended');
         if (value === null) return h('span.muted', 'NULL');
         const text = String(value);
         if (text.length <= 80) return h('span.mono', text);
         return h('details', h('summary.mono.one-line', text.slice(0, 80)), textBlock(text));
     };
-    return card('Row', facts(Object.entries(columns).map(([name, value]) => [name, cell(value)])));
+    return card('Row',
+        facts(Object.entries(columns).map(([name, value]) => [name, cell(name, value)])));
 }
 
-export function render({ job, explanation }, { query, info }) {
+export function render({ job, explanation, workflow }, { query, info }) {
     const title = h('span.name', `Job ${query.get('id') ?? ''}`);
+    if (!job && workflow.result) {
+        return [
+            pageHeader([title, stateBadge(workflow.result.state)]),
+            h('p.muted', 'The job has left the table, and its result is kept.'),
+            graphCard(workflow), resultCard(workflow), stepsCard(workflow), groupCard(workflow),
+            redactionNote(info),
+        ];
+    }
     if (!job) {
         return [
             pageHeader(title),
@@ -98,10 +107,12 @@ export function render({ job, explanation }, { query, info }) {
     }
     return [
         pageHeader([title, stateBadge(job.state)], jobButtons(info, job)),
+        workflow.error && h('p.note', `The workflow is unavailable: ${workflow.error.message}`),
+        graphCard(workflow),
         h('div.columns', { 'data-key': `job ${job.id}` },
-            h('div', explanationCard(job, explanation, info), payloadCard(job),
-                errorCard(job, info)),
-            h('div', detailsCard(job, info), !info.redacts && rowCard(job))),
+            h('div', progressCard(job), explanationCard(job, explanation, info),
+                resultCard(workflow), stepsCard(workflow), payloadCard(job), errorCard(job, info)),
+            h('div', detailsCard(job, info), groupCard(workflow), !info.redacts && rowCard(job))),
         redactionNote(info),
     ];
 }

@@ -1,5 +1,5 @@
 // The list of jobs, with filters, paging and bulk actions.
-import { bulkButton, waitingStates } from '../actions.js';
+import { bulkButton, queuedStates } from '../actions.js';
 import { url } from '../api.js';
 import {
     count, emptyState, inexactNote, jobLink, kindLink, nameSelect, none, notice, pageHeader,
@@ -67,7 +67,7 @@ function bulkButtons(filter, info) {
         filter.state === 'scheduled' && bulk('run', 'Run all early…'),
         filter.state === 'retrying' && bulk('retry', 'Retry all now…'),
         ['dead', 'cancelled'].includes(filter.state) && bulk('redrive', 'Redrive all…'),
-        waitingStates.includes(filter.state) && bulk('cancel', 'Cancel all…'),
+        queuedStates.includes(filter.state) && bulk('cancel', 'Cancel all…'),
         ['dead', 'cancelled', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
     ];
 }

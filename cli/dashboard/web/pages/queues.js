@@ -35,6 +35,7 @@ export const statesOf = (info) => [
     info.has_unique_keys && ['deferred', 'Deferred'],
     ['scheduled', 'Scheduled'],
     ['retrying', 'Retrying'],
+    info.has_due_times && ['waiting', 'Waiting'],
     (info.has_dead_state || info.dead_letter) && ['dead', 'Dead'],
     info.has_dead_state && info.records_errors && ['cancelled', 'Cancelled'],
     info.keeps_done_jobs && ['done', 'Done'],

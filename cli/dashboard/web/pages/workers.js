@@ -4,7 +4,7 @@ import {
     table, time,
 } from '../components.js';
 import { h } from '../dom.js';
-import { duration, number, secondsSince } from '../format.js';
+import { duration, number, percent, secondsSince } from '../format.js';
 
 const maxJobs = 6;
 
@@ -21,7 +21,7 @@ function status({ process, subscription }) {
     if (subscription.running.some((job) => job.stuck)) return badge('stuck', 'bad');
     if (subscription.paused) return badge('paused', 'warning');
     if (subscription.worker_pool && subscription.running.length === 0)
-        return badge(subscription.busy < subscription.workers ? 'idle' : 'waiting', 'neutral');
+        return badge(subscription.busy < subscription.workers ? 'idle' : 'pool full', 'neutral');
     return subscription.busy > 0 ? badge('busy', 'good') : badge('idle', 'neutral');
 }
 
@@ -35,10 +35,11 @@ function usage({ subscription: { busy, workers, worker_pool: pool } }) {
 
 function runningJobs(row) {
     const { running, error } = row.subscription;
-    const jobItem = ({ id, started_at: startedAt, stuck }) =>
+    const jobItem = ({ id, started_at: startedAt, stuck, progress }) =>
         h('span.nowrap', { 'data-key': id }, jobLink(id), ' ',
             h(stuck ? 'span.error-text' : 'span.muted', stuck && 'stuck, ',
-                duration(Math.round(secondsSince(startedAt)))));
+                duration(Math.round(secondsSince(startedAt))),
+                progress && `, ${percent(progress.fraction)}`));
     const more = running.length - maxJobs;
     return [
         error && h('div.error-text.clamp', error),

@@ -1,5 +1,6 @@
-// Implements rowq::Broker by forwarding to BrokerCore.
+// Implements rowq::Broker by forwarding to BrokerCore, and plugs in what is built on the core.
 #include "broker/broker_core.hpp"
+#include "workflow/workflow.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -17,7 +18,9 @@ detail::BrokerCore& owned_core(detail::BrokerCore& core) {
 } // namespace
 
 Broker::Broker(std::string_view url, const BrokerOptions& options)
-    : core_(std::make_unique<detail::BrokerCore>(url, detail::Access::config(options))) {}
+    : core_(std::make_unique<detail::BrokerCore>(url, detail::Access::config(options))) {
+    core_->set_component(detail::workflow::make_component(*core_));
+}
 Broker::Broker(Broker&&) noexcept = default;
 Broker& Broker::operator=(Broker&& other) noexcept {
     Broker previous(std::move(other));
@@ -83,6 +86,9 @@ std::weak_ptr<Observer> observer_of(Broker& broker) {
 }
 const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
     return detail::Access::core(broker).middleware();
+}
+PushEffects::Source push_effects_of(Broker& broker, const TableSpec& table) {
+    return workflow::push_effects(broker, table);
 }
 } // namespace detail
 

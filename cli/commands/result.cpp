@@ -1,0 +1,110 @@
+// rowq result prints what jobs have returned, and rowq event sends them what they wait for.
+#include "commands/result.hpp"
+
+#include "commands/commands.hpp"
+#include "job_selection.hpp"
+
+#include <rowq/broker.hpp>
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <cstdio>
+#include <memory>
+
+namespace rowq::cli {
+
+namespace {
+
+struct EventCommand {
+    std::string name;
+    std::string value;
+    std::string keep;
+};
+
+std::string read_event_value() {
+    std::string value(max_value_bytes + 1, '\0');
+    value.resize(std::fread(value.data(), 1, value.size(), stdin));
+    if (std::ferror(stdin) != 0)
+        throw std::runtime_error("standard input cannot be read: nothing was sent");
+    if (value.size() > max_value_bytes)
+        throw UsageError(
+            "the event's value exceeds 1 MiB: store it elsewhere, and send its location");
+    return value;
+}
+
+void run(const GlobalOptions& globals, const EventCommand& command) {
+    std::chrono::milliseconds keep = WorkflowClient::default_keep_event;
+    if (!command.keep.empty()) keep = parse_duration("--keep", command.keep);
+    const auto value = command.value == "-" ? read_event_value() : command.value;
+    Broker broker(without_file_creation(globals.db), broker_options(globals).clock(database_clock));
+    const WorkflowClient client(broker, describe(globals));
+    bool sent = false;
+    blame_arguments([&] { sent = client.send_event(command.name, value, keep); });
+    if (globals.json)
+        print_json({{"name", command.name}, {"sent", sent}});
+    else if (!globals.quiet)
+        print_line(sent ? "sent" : "sent before; the first value stays");
+    flush_output();
+}
+
+} // namespace
+
+void ResultOptions::add_to(CLI::App& command, const char* wait_help) {
+    command.add_flag("--wait", wait, wait_help);
+    command.add_option_function<std::string>(
+        "--timeout",
+        [this](const std::string& given) { timeout = parse_duration("--timeout", given); },
+        "Stop waiting after this time, and exit with 75. Default: never");
+    command.add_flag("--raw", raw, "Add no newlines between the values of several jobs");
+}
+
+CommandOutput ResultOptions::read(
+    const GlobalOptions& globals, const WorkflowClient& client, const std::vector<Id>& jobs) const
+    try {
+    return result_output(
+        client.results(jobs, timeout.value_or(std::chrono::years(wait ? 100 : 0))),
+        globals.json ? ResultFormat::json
+        : raw        ? ResultFormat::raw
+                     : ResultFormat::lines);
+} catch (const Error& error) {
+    if (error.code() != ErrorCode::not_found) throw;
+    return {job_not_found, "", fmt::format("rowq: {}\n", on_one_line(error.what()))};
+}
+
+void add_result(CLI::App& app, const GlobalOptions& globals) {
+    const auto options = std::make_shared<ResultOptions>();
+    const auto ids = std::make_shared<std::vector<std::string>>();
+    auto* result = app.add_subcommand("result", "Print the results of jobs, or wait for them");
+    result->footer(
+        "rowq exits with 0 (done), 65 (dead), 75 (not ended), 4 (no result is kept), 6 (cancelled or\n"
+        "deleted) or 7 (dropped). Of several jobs, the first that has failed decides.\n"
+        "Example:\n  rowq result 17 18 --wait --timeout 30s");
+    result->add_option("ID", *ids, "Jobs that were pushed with --result or --group")->required();
+    options->add_to(*result, "Wait until all the jobs have ended. Implied by --timeout");
+    result->callback([&globals, options, ids] {
+        Broker broker(
+            without_file_creation(globals.db), broker_options(globals).clock(database_clock));
+        const WorkflowClient client(broker, describe(globals));
+        exit_with(options->read(globals, client, std::vector<Id>(ids->begin(), ids->end())));
+    });
+}
+
+void add_event(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<EventCommand>();
+    auto* event = app.add_subcommand("event", "Send an event that jobs can wait for");
+    event->footer("Example:\n  rowq event send approved:order-17 ada");
+    event->require_subcommand(1);
+    auto* send =
+        event->add_subcommand("send", "Store an event, and wake the jobs that wait for it");
+    send->add_option("NAME", command->name, "The event's name. Only its first sending counts")
+        ->required();
+    send->add_option(
+        "VALUE", command->value, "Up to 1 MiB; - reads standard input. Default: empty");
+    send->add_option(
+        "--keep", command->keep, "How long it stays for jobs that have yet to wait. Default: 7d");
+    send->callback([&globals, command] { run(globals, *command); });
+}
+
+} // namespace rowq::cli

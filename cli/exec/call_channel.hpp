@@ -1,0 +1,48 @@
+// The connection between `rowq step` or `rowq job` and the worker that runs their script.
+//
+// The socket has a random name in the abstract namespace, so it needs no writable folder and a killed
+// worker leaves nothing behind. Anyone can reach such a socket, so both ends check the other's user.
+//
+// A message is a list of byte strings. A call is the job's secret, the enclosing step or "", the
+// call's name and its arguments. Its reply is an exit status, standard output and standard error.
+// For a step that has not finished, the worker first sends an empty list and receives the value.
+#pragma once
+
+#include "file_descriptor.hpp"
+
+#include <string>
+#include <vector>
+
+namespace rowq::cli {
+
+inline constexpr const char* worker_socket_variable = "ROWQ_WORKER_SOCKET";
+inline constexpr const char* job_secret_variable = "ROWQ_JOB_SECRET";
+inline constexpr const char* step_variable = "ROWQ_STEP"; // set for the command of a step
+
+class CallChannel {
+public:
+    using Message = std::vector<std::string>;
+
+    // Returns an empty descriptor on failure.
+    [[nodiscard]] static Descriptor listen_on(const std::string& name);
+    // Throws std::runtime_error.
+    [[nodiscard]] static CallChannel connect_to(const std::string& name);
+
+    // Throws std::runtime_error if the other end belongs to another user.
+    explicit CallChannel(Descriptor connected);
+
+    // These block, and throw std::runtime_error if the connection is closed.
+    void send(const Message& message) const;
+    [[nodiscard]] Message receive(std::size_t max_bytes) const;
+
+    [[nodiscard]] bool closed() const noexcept;
+    // Makes calls on other threads throw.
+    void interrupt() const noexcept;
+
+private:
+    void read_exactly(void* data, std::size_t size) const;
+
+    Descriptor socket_;
+};
+
+} // namespace rowq::cli

@@ -1,0 +1,236 @@
+#include "exec/call_server.hpp"
+
+#include "duration.hpp"
+#include "parsing.hpp"
+#include "result_output.hpp"
+
+#include <rowq/failure.hpp>
+#include <rowq/workflow.hpp>
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <exception>
+#include <future>
+#include <list>
+#include <optional>
+#include <shared_mutex>
+#include <stdexcept>
+
+namespace rowq::cli {
+
+namespace {
+
+constexpr std::size_t max_call_bytes = 16 * max_value_bytes; // more than a command line can hold
+
+CommandOutput job_is_gone() { return {1, "", "rowq: the job of this command is not running\n"}; }
+
+ResultFormat result_format_named(std::string_view name) {
+    if (name == "json") return ResultFormat::json;
+    return name == "raw" ? ResultFormat::raw : ResultFormat::lines;
+}
+
+CommandOutput carry_out_wait(
+    const Workflow& workflow, const std::string& name, const CallChannel::Message& arguments) {
+    const auto& first = arguments.at(0);
+    if (name == "sleep") {
+        workflow.sleep(first, parse_duration("rowq job sleep", arguments.at(1)));
+        return {};
+    }
+    if (name == "wait-for-event") {
+        std::optional<std::chrono::milliseconds> timeout;
+        if (arguments.size() > 1) timeout = parse_duration("--timeout", arguments[1]);
+        const auto value = workflow.wait_for_event(first, timeout);
+        return {value ? job_done : job_pending, value.value_or("")};
+    }
+    if (name == "await")
+        return result_output(
+            workflow.await(std::vector<Id>(arguments.begin() + 1, arguments.end())),
+            result_format_named(first));
+    if (name == "await-group")
+        return {workflow.await_group(first).succeeded() ? job_done : job_dead};
+    throw std::runtime_error("the command uses a newer rowq than its worker: restart the worker");
+}
+
+} // namespace
+
+std::string unguessable_name() {
+    std::array<unsigned char, 16> random{};
+    if (getentropy(random.data(), random.size()) != 0)
+        throw HandlerNotStarted("a command cannot be started: the system has no random numbers");
+    return fmt::format("{:02x}", fmt::join(random, ""));
+}
+
+// One run of a command. A background process can make it outlive its deliveries.
+class CallServer::Caller {
+public:
+    Caller(std::span<const Delivery> jobs, bool is_batch) : jobs_(jobs), is_batch_(is_batch) {}
+
+    KillSwitch kill_switch;
+
+    CommandOutput answer(CallChannel::Message call, const std::shared_ptr<CallChannel>& channel) {
+        const bool in_step = !call.at(1).empty();
+        const auto name = call.at(2);
+        call.erase(call.begin(), call.begin() + 3);
+        auto reply = guarded([&]() -> std::optional<CommandOutput> {
+            if (name == "progress") return report_progress(call.at(0), call.at(1));
+            if (is_batch_)
+                throw std::runtime_error(
+                    "with --batch, a command can use neither steps nor waits, and gets its parents "
+                    "through --with-parents");
+            if (name == "parents") return parents(result_format_named(call.at(0)));
+            if (in_step)
+                throw std::runtime_error("a step cannot contain a step or a wait: move it outside");
+            if (name == "step") return begin_step(call.at(0), channel);
+            return carry_out_wait(workflow(), name, call);
+        });
+        if (reply) return std::move(*reply);
+        channel->send({});
+        const auto value = channel->receive(max_call_bytes).at(0); // throws if the step has failed
+        return guarded([&] {
+                   return CommandOutput{0, workflow().store_step(call[0], value)};
+               })
+            .value();
+    }
+
+    // Returns the exception that killed the command, if any.
+    std::exception_ptr close() {
+        const std::lock_guard no_calls(jobs_mutex_);
+        jobs_ = {};
+        workflow_.reset();
+        return thrown_;
+    }
+
+private:
+    // The command is killed before it gets a reply, so it never sees a wait return early.
+    std::optional<CommandOutput> guarded(
+        const std::function<std::optional<CommandOutput>()>& call) {
+        const std::shared_lock in_use(jobs_mutex_);
+        try {
+            if (!jobs_.empty()) return call();
+        } catch (...) {
+            if (const std::lock_guard lock(mutex_); !thrown_) thrown_ = std::current_exception();
+            kill_switch.kill();
+        }
+        return job_is_gone();
+    }
+
+    Workflow workflow() {
+        const std::lock_guard lock(mutex_);
+        if (!workflow_) workflow_.emplace(jobs_.front());
+        return *workflow_;
+    }
+
+    CommandOutput report_progress(const std::string& fraction, const std::string& message) const {
+        for (const auto& job : jobs_)
+            job.set_progress(parse_number<double>(fraction).value(), message);
+        return {};
+    }
+
+    // A failed parent is no error, because the job has asked to run anyway.
+    CommandOutput parents(ResultFormat format) {
+        auto output = result_output(workflow().parents(), format);
+        output.status = 0;
+        return output;
+    }
+
+    // The uses of one name are told apart by their order, which parallel steps do not have.
+    std::optional<CommandOutput> begin_step(
+        const std::string& name, const std::shared_ptr<CallChannel>& channel) {
+        {
+            const std::lock_guard lock(mutex_);
+            if (const auto other = steps_[name].lock(); other && !other->closed())
+                throw JobFailure(
+                    "two steps run at once under one name: give each its own", dead_letter(), name);
+            steps_[name] = channel;
+        }
+        auto value = workflow().find_step(name);
+        if (!value) return std::nullopt;
+        return CommandOutput{0, std::move(*value)};
+    }
+
+    std::shared_mutex jobs_mutex_;   // held shared during a call
+    std::span<const Delivery> jobs_; // empty once closed
+    bool is_batch_;
+    std::mutex mutex_; // guards what follows against parallel calls
+    std::optional<Workflow> workflow_;
+    std::map<std::string, std::weak_ptr<CallChannel>> steps_; // the latest caller of each name
+    std::exception_ptr thrown_;
+};
+
+CallServer::Registration::Registration(
+    CallServer& server, Command& command, std::span<const Delivery> jobs, bool is_batch)
+    : server_(server), caller_(std::make_shared<Caller>(jobs, is_batch)) {
+    command.environment[worker_socket_variable] = server.name_;
+    command.environment[job_secret_variable] = secret_;
+    command.environment[step_variable].reset();
+    command.kill_switch = &caller_->kill_switch;
+    const std::lock_guard lock(server_.mutex_);
+    server_.callers_.emplace(secret_, caller_);
+}
+
+CallServer::Registration::~Registration() {
+    caller_->close();
+    const std::lock_guard lock(server_.mutex_);
+    server_.callers_.erase(secret_);
+}
+
+void CallServer::Registration::finish() const {
+    if (const auto thrown = caller_->close()) std::rethrow_exception(thrown);
+}
+
+CallServer::CallServer() {
+    if (listener_)
+        thread_ = std::jthread([this](const std::stop_token& stop) { accept_calls(stop); });
+}
+
+CallServer::~CallServer() {
+    thread_.request_stop();
+    if (listener_) shutdown(listener_.get(), SHUT_RDWR); // wakes the thread
+}
+
+void CallServer::accept_calls(const std::stop_token& stop) {
+    using namespace std::chrono_literals;
+    struct Call {
+        std::weak_ptr<CallChannel> channel;
+        std::future<void> served; // its destructor waits; an exception concerns only the caller
+    };
+    std::list<Call> calls;
+    for (;;) {
+        pollfd incoming{listener_.get(), POLLIN, 0};
+        if (poll(&incoming, 1, -1) <= 0) continue;
+        if (stop.stop_requested()) break;
+        calls.remove_if(
+            [](const Call& call) { return call.served.wait_for(0s) == std::future_status::ready; });
+        Descriptor accepted(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+        if (!accepted) { // out of descriptors; the caller stays in the backlog
+            std::this_thread::sleep_for(50ms);
+            continue;
+        }
+        try {
+            auto channel = std::make_shared<CallChannel>(std::move(accepted));
+            const auto serve_and_close = [this](std::shared_ptr<CallChannel>&& own) {
+                serve(std::exchange(own, nullptr));
+            };
+            calls.push_back({channel, std::async(std::launch::async, serve_and_close, channel)});
+        } catch (const std::exception&) {
+            continue; // another user, or no thread is left; the caller reports the closed connection
+        }
+    }
+    for (const auto& call : calls) {
+        if (const auto channel = call.channel.lock()) channel->interrupt();
+    }
+}
+
+void CallServer::serve(const std::shared_ptr<CallChannel>& channel) {
+    auto call = channel->receive(max_call_bytes);
+    std::shared_ptr<Caller> caller;
+    if (const std::lock_guard lock(mutex_); callers_.contains(call.at(0)))
+        caller = callers_[call[0]];
+    auto reply = caller ? caller->answer(std::move(call), channel) : job_is_gone();
+    channel->send({std::to_string(reply.status), std::move(reply.out), std::move(reply.err)});
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,91 @@
+#include "result_output.hpp"
+
+#include "admin_json.hpp"
+#include "output.hpp"
+#include "parsing.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+#include <unistd.h>
+
+#include <vector>
+
+namespace rowq::cli {
+
+namespace {
+
+JobStatus exit_status_of(ResultState state) {
+    switch (state) {
+    case ResultState::done: return job_done;
+    case ResultState::pending: return job_pending;
+    case ResultState::dropped: return job_dropped;
+    case ResultState::dead: return job_dead;
+    default: return job_interrupted;
+    }
+}
+
+std::string result_as_json(const JobResult& result) {
+    const auto id = to_string(result.id);
+    auto text = fmt::format(
+        R"({{"id":{},"state":"{}")",
+        std::holds_alternative<std::string>(result.id) ? quote_json(id) : id,
+        to_string(result.state));
+    if (result.value) text += ',' + bytes_json_member("value", *result.value);
+    if (!result.error.empty()) text += R"(,"error":)" + quote_json(result.error);
+    if (result.ended_at) text += R"(,"ended_at":)" + quote_json(time_text(*result.ended_at));
+    return text + '}';
+}
+
+std::string why_not_done(const JobResult& result) {
+    return printable(on_one_line(fmt::format(
+        "rowq: job {} is {}{}{}", to_string(result.id), to_string(result.state),
+        result.error.empty() ? "" : ": ", result.error)));
+}
+
+} // namespace
+
+int CommandOutput::print() const {
+    if (out.empty() || isatty(STDOUT_FILENO) == 0)
+        print_bytes(out);
+    else
+        print_bytes(printable(out) + (out.ends_with('\n') ? "" : "\n"));
+    flush_output();
+    print_error(err);
+    return status;
+}
+
+CommandOutput result_output(std::span<const JobResult> results, ResultFormat format) {
+    CommandOutput output;
+    for (const auto& result : results) {
+        const auto text = format == ResultFormat::json ? result_as_json(result) + '\n'
+                                                       : result.value.value_or("");
+        output.out += text;
+        if (format == ResultFormat::lines && results.size() > 1 && !text.ends_with('\n'))
+            output.out += '\n';
+        if (result.state == ResultState::done) continue;
+        if (format != ResultFormat::json) output.err += why_not_done(result) + '\n';
+        if (output.status == job_done || output.status == job_pending)
+            output.status = exit_status_of(result.state);
+    }
+    return output;
+}
+
+std::string bytes_json_member(std::string_view name, std::string_view bytes) {
+    if (is_utf8(bytes)) return fmt::format(R"("{}":{})", name, quote_json(bytes));
+    std::vector<unsigned char> text(bytes.size() / 3 * 4 + 5);
+    const int size = EVP_EncodeBlock(
+        text.data(), reinterpret_cast<const unsigned char*>(bytes.data()),
+        static_cast<int>(bytes.size()));
+    return fmt::format(R"("{}_base64":"{}")", name, std::string(text.begin(), text.begin() + size));
+}
+
+std::string parents_json_member(const Delivery& delivery) {
+    std::vector<std::string> parents;
+    for (const auto& parent : Workflow(delivery).parents())
+        parents.push_back(result_as_json(parent));
+    return fmt::format(R"("parents":[{}])", fmt::join(parents, ","));
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,52 @@
+// The results of jobs as the CLI prints them, and as commands and endpoints receive them.
+#pragma once
+
+#include <rowq/workflow.hpp>
+
+#include <sysexits.h>
+
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace rowq::cli {
+
+// The exit statuses that tell what has become of a job. A failed job has the status with which a
+// command asks for its outcome.
+enum JobStatus : std::uint8_t {
+    job_done = EX_OK,
+    job_not_found = 4,
+    job_unavailable = 5,
+    job_interrupted = 6,
+    job_dropped = 7,
+    job_snoozed = 8,
+    job_waiting = 9,
+    job_dead = EX_DATAERR,
+    job_pending = EX_TEMPFAIL,
+};
+
+// What a command prints, and how it exits.
+struct CommandOutput {
+    int status = 0;
+    std::string out = {};
+    std::string err = {};
+
+    // Returns the status. Replaces control characters if standard output is a terminal.
+    [[nodiscard]] int print() const;
+};
+
+enum class ResultFormat : std::uint8_t {
+    lines, // if there are several values, each ends with a newline
+    raw,
+    json,
+};
+
+// The status is that of the first job that has failed, or else job_pending if one has not ended.
+[[nodiscard]] CommandOutput result_output(std::span<const JobResult> results, ResultFormat format);
+
+// Returns `"NAME":"TEXT"`, or `"NAME_base64":".."` if the bytes are not UTF-8.
+[[nodiscard]] std::string bytes_json_member(std::string_view name, std::string_view bytes);
+// Returns `"parents":[..]`. Throws like Workflow::parents().
+[[nodiscard]] std::string parents_json_member(const Delivery& delivery);
+
+} // namespace rowq::cli

@@ -1,0 +1,113 @@
+// What rowq::Admin reports about results, dependencies, job groups and steps. All text is untrusted.
+#pragma once
+
+#include <rowq/detail/api.hpp>
+#include <rowq/job_info.hpp>
+#include <rowq/workflow.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq {
+
+/// A job, a job group, an event or a sleep: whatever a job can wait for.
+struct WorkflowNode {
+    /// What a node stands for.
+    enum class Type : std::uint8_t {
+        job,   ///< a job of the same table
+        group, ///< a job group
+        event, ///< see Workflow::wait_for_event()
+        sleep, ///< see Workflow::sleep()
+    };
+    Type type = Type::job; ///< tells what `name` and `state` mean
+    std::string name = {}; ///< a job's id as text, or the name of anything else
+    /// For a job, the name of its JobState or, once it has ended, ResultState. For a group, its
+    /// group_state(). "pending", "sent" or "timed_out" for an event, and "pending" or "done" for a
+    /// sleep. "missing" if nothing is stored about a job or group.
+    std::string state = {};
+    std::string kind = {};              ///< of a job that has one
+    std::optional<JobGroup> group = {}; ///< the counts of a group
+};
+
+/// Returns the enumerator's name, such as "event".
+[[nodiscard]] ROWQ_API std::string_view to_string(WorkflowNode::Type type) noexcept;
+
+/// Returns "open", "closed", "cancelled" or, for any other complete group, "done" or "failed".
+[[nodiscard]] ROWQ_API std::string_view group_state(const JobGroup& group) noexcept;
+
+/// The jobs, groups and events that are nearest to a job or group.
+struct WorkflowGraph {
+    /// Why one node waits, or has waited, for another.
+    enum class Relation : std::uint8_t {
+        after,  ///< see PushOptions::after and PushOptions::after_group
+        await,  ///< its handler has asked for a child, a group or an event
+        member, ///< it is a group, and the other is a member
+    };
+    /// The node `to` waits, or has waited, for the node `from`.
+    struct Edge {
+        std::size_t from = 0;                ///< an index into `nodes`
+        std::size_t to = 0;                  ///< an index into `nodes`
+        Relation relation = Relation::after; ///< why
+    };
+    std::vector<WorkflowNode> nodes = {}; ///< at most 50; the first is the one that was asked for
+    std::vector<Edge> edges = {};         ///< may form a cycle, which Admin::doctor() reports
+    bool truncated = false;               ///< there may be more related nodes
+};
+
+/// Returns the enumerator's name, such as "member".
+[[nodiscard]] ROWQ_API std::string_view to_string(WorkflowGraph::Relation relation) noexcept;
+
+/// One thing that a job waits for.
+struct JobWait {
+    WorkflowNode target = {};               ///< the job, group, event or sleep
+    bool ended = false;                     ///< the target has ended, or the deadline has passed
+    bool failed = false;                    ///< the target is a job or group that has not succeeded
+    std::optional<Timestamp> deadline = {}; ///< the end of a sleep, or the timeout of an event
+};
+
+/// A finished step, or a sleep or wait for an event that the job has reached.
+struct StepInfo {
+    std::string name = {};                  ///< may repeat
+    std::string type = {};                  ///< "step", "sleep" or "event"
+    std::string state = {};                 ///< "done", "pending" or "timed_out"
+    std::optional<std::string> value = {};  ///< what it has returned, if anything; may be binary
+    bool value_truncated = false;           ///< `value` is only the beginning
+    Timestamp recorded_at = {};             ///< when it was stored; for a sleep, its start
+    std::optional<Timestamp> deadline = {}; ///< see JobWait::deadline
+};
+
+/// What the control tables hold about one job.
+struct JobWorkflow {
+    std::optional<JobResult> result = {}; ///< empty if it is not kept
+    bool result_truncated = false;        ///< the result's value is only the beginning
+    std::optional<JobGroup> group = {};   ///< the group of which it is a member
+    /// What it waits for, or was waiting for when it died. Those that have ended come last.
+    std::vector<JobWait> waits = {};
+    std::vector<StepInfo> steps = {}; ///< about the latest 200, oldest first
+    bool more_steps = false;          ///< it has earlier steps
+    WorkflowGraph graph = {};         ///< its parents, children and dependents, and theirs
+};
+
+/// One page of job groups.
+struct GroupPage {
+    std::vector<JobGroup> groups = {}; ///< in name order
+    bool more = false;                 ///< other groups follow
+};
+
+/// One job group.
+struct GroupDetails {
+    JobGroup group = {}; ///< its state and counts
+    WorkflowGraph graph =
+        {}; ///< its callbacks and some members, preferably those that are not done
+};
+
+/// What Admin::cancel_group() did.
+struct GroupCancellation {
+    std::int64_t cancelled = 0; ///< the members that it has ended
+    std::int64_t requested = 0; ///< those that are still in flight; see CancelResult::requested
+};
+
+} // namespace rowq

@@ -1,0 +1,162 @@
+// The rows and statements of rowq_promises and rowq_waits, and those that park and wake jobs.
+#pragma once
+
+#include "sql/control_tables.hpp"
+#include "sql/job_view.hpp"
+
+#include <rowq/workflow.hpp>
+
+#include <span>
+
+namespace rowq::detail::sql {
+
+// A scope is one of these prefixes, followed by a job's id or a name.
+namespace scope {
+inline constexpr std::string_view job = "job:", steps = "steps:", event = "event:",
+                                  group = "group:", sleep = "sleep:"; // a sleep has no promise
+
+[[nodiscard]] inline std::string of(std::string_view prefix, std::string_view subject) {
+    return std::string(prefix).append(subject);
+}
+[[nodiscard]] inline std::string subject(std::string_view scope) {
+    return std::string(scope.substr(scope.find(':') + 1));
+}
+} // namespace scope
+
+// A row of rowq_promises: a job's result, a step, an event or a job group.
+struct Promise {
+    std::string scope = {};
+    std::string name = {}; // empty except for steps; see workflow::StepName
+    // A group is `pending` while it is open, `done` once closed, and `deleted` while it expires.
+    ResultState state = ResultState::pending;
+    std::optional<std::string> value = {}; // for a job that has failed, the error
+    Timestamp changed_at = {};
+    std::chrono::milliseconds keep = {};
+    Timestamp check_at = {};  // when retention looks at it next
+    std::int64_t ordinal = 0; // orders the members of a group, and the steps of a job
+    std::string group = {};   // the rest describes a job, whose row may be gone
+    std::string queue = {};
+    std::string kind = {};
+    std::string dead_letter = {}; // the queue or table to which it was moved when it died
+};
+
+// A row of rowq_waits. It outlasts the wait, to keep the promise from expiring.
+struct Wait {
+    enum class Relation : std::uint8_t {
+        awaits,    // by the handler; also links a job to the children that its steps have pushed
+        after,     // PushOptions::after or after_group
+        after_any, // likewise, with run_anyway
+    };
+    std::string job = {};
+    std::string scope = {};
+    Relation relation = Relation::awaits;
+    // Not 0 while the job is parked for this wait. Each parking has its own; see Store::next_ticket().
+    std::int64_t ticket = 0;
+    std::int64_t ordinal = 0;
+    std::optional<Timestamp> until = {}; // the timeout
+    Timestamp due_at = {};               // the job is not due before this, even if its wait ends
+    Timestamp check_at = {};             // the timeout, or when retention looks at it next
+};
+
+// Marks a parked job that has died because of its parents, and so may be revived without a redrive.
+inline constexpr Timestamp doomed_time = parked_time + std::chrono::hours(12);
+
+// The statements carry their values. Lists have one placeholder per element, so that they also work
+// through an application's own client. Rows are changed one per statement, by primary key: MySQL
+// would scan a small table for a list, and wait for every lock in it.
+class WorkflowSql {
+public:
+    using Names = std::span<const std::string>;
+    // The same insert for 1, 2, 4, .. rows. The parameters are the values() of each row.
+    using Inserts = std::shared_ptr<const std::vector<db::Query>>;
+    enum class Lock : std::uint8_t {
+        none,
+        against_deletion, // none on MySQL, whose weakest lock would also hold up the job's ack
+        shared,
+        exclusive_or_skip,
+    };
+
+    WorkflowSql(ControlSql control, TableSpec table, Catalog catalog);
+    WorkflowSql(const WorkflowSql&) = delete;
+    WorkflowSql& operator=(const WorkflowSql&) = delete;
+
+    [[nodiscard]] const ControlSql& control() const noexcept { return control_; }
+    [[nodiscard]] const TableSql& table() const noexcept { return t_; }
+
+    [[nodiscard]] static db::Parameters values(const Promise& promise);
+    [[nodiscard]] static db::Parameters values(const Wait& wait);
+    [[nodiscard]] static std::vector<Promise> read_promises(const db::Result& rows);
+    [[nodiscard]] static std::vector<Wait> read_waits(const db::Result& rows);
+
+    // The condition that a row of either control table belongs to the job table. Selects no index.
+    [[nodiscard]] const std::string& in_table() const noexcept { return in_table_; }
+    // "SELECT .. WHERE ..", for read_promises() and read_waits(). Errors are selected in any case.
+    [[nodiscard]] Sql promises_where(
+        const Sql& condition, bool with_values = false, std::string_view index = {}) const;
+    [[nodiscard]] Sql waits_where(const Sql& condition) const;
+
+    [[nodiscard]] Statement select_promises(Names scopes, bool with_values, Lock lock = {}) const;
+    [[nodiscard]] Statement select_promise(const Promise& key) const;
+    [[nodiscard]] Statement select_members(const std::string& group, bool with_values) const;
+    // Selects the members of a group that have one of these states: the `limit` newest for each.
+    [[nodiscard]] Statement sample_members(
+        const std::string& group, std::span<const ResultState> states, std::size_t limit) const;
+    // Selects for each state of a group's members: the state, their number and their latest change.
+    [[nodiscard]] Statement count_members(const std::string& group) const;
+    [[nodiscard]] Statement promises_to_check(Timestamp now, std::size_t limit) const;
+    // Writes the state, value and times, if the row still has the state `expected`.
+    [[nodiscard]] Statement change_state(const Promise& promise, ResultState expected) const;
+    [[nodiscard]] Statement leave_group(const Promise& member, Timestamp now) const;
+
+    [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;
+    [[nodiscard]] Statement parent_waits_of(const std::string& job) const;
+    [[nodiscard]] Statement waiting_for(Names scopes) const;   // selects the parked jobs' ids
+    [[nodiscard]] Statement needed_scopes(Names scopes) const; // those that have a wait
+    // Selects the ticket and id of parked jobs, in descending order from `ticket`.
+    [[nodiscard]] Statement parked_jobs(std::int64_t ticket, std::size_t limit) const;
+    [[nodiscard]] Statement next_wait_check() const;
+    // Newest first, so that a timeout does not queue behind the backlog of retention.
+    [[nodiscard]] Statement waits_to_check(Timestamp now, std::size_t limit) const;
+    [[nodiscard]] Statement end_waits(const std::string& job, Timestamp check_at) const;
+
+    // These do nothing if the row's check_at has changed since it was read.
+    [[nodiscard]] Statement postpone(const Promise& promise, Timestamp check_at) const;
+    [[nodiscard]] Statement postpone(const Wait& wait, Timestamp check_at) const;
+    [[nodiscard]] Statement remove(const Promise& promise) const;
+    [[nodiscard]] Statement remove(const Wait& wait) const;
+
+    // Selects id, JobState, queue, due time, creation time as text, and last error. Ignores the
+    // table's `where`. `from`: a dead-letter table to read instead.
+    [[nodiscard]] Statement select_jobs(
+        std::span<const Id> ids, Lock lock = {}, std::string_view from = {}) const;
+    // These change the job Parameter::id. doom() records Inputs::failure.
+    [[nodiscard]] Statement set_due_time(Timestamp due_at) const;
+    [[nodiscard]] Statement doom() const;
+    [[nodiscard]] Statement revive() const;
+    // Selects a row if the database gives new rows the ids of deleted ones. Empty if it never does.
+    [[nodiscard]] std::string reuses_ids() const;
+
+    Inserts add_promises;     // keeps an existing row, which is then not counted as changed
+    Inserts replace_promises; // for a push: a row with this key is that of an earlier job
+    Inserts resolve_promises; // for a settlement, unless it is one in the job's dead-letter queue
+    Inserts add_waits, replace_waits;
+
+private:
+    [[nodiscard]] Inserts inserts(
+        const std::string& table, Names columns, std::size_t key_size, Names updated,
+        std::string_view condition = {}) const;
+    [[nodiscard]] Sql where_key(const Promise& promise) const;
+    [[nodiscard]] Sql where_key(const Wait& wait) const;
+    [[nodiscard]] Statement update_job(const Sql& update) const;
+
+    const ControlSql control_;
+    const TableSpec table_;
+    const Catalog catalog_;
+    const TableSql t_{control_.dialect(), table_, catalog_};
+    const std::string promises_ = control_.qualified(promises_table);
+    const std::string waits_ = control_.qualified(waits_table);
+    const std::string table_key_ = "table_name = " + control_.job_table_key();
+    const std::string in_table_ = "(" + table_key_ + ") IS TRUE";
+};
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,19 @@
+// Deletes the promises and waits that nothing needs any more.
+//
+// A job needs its steps and waits while it may run again, and shows them while its result is kept. A
+// wait needs its promise, and a group its members. A row that is needed gets a later check_at.
+#pragma once
+
+#include "workflow/store.hpp"
+
+namespace rowq::detail::workflow {
+
+// Checks a page of the promises that are due for it. Returns true if more are.
+bool prune_promises(Store& store, const std::set<std::string>& dead_letter_tables);
+
+// Checks waits that were due for it at `now`, and whose timeouts have been acted on.
+void prune_waits(
+    Store& store, std::vector<Wait> waits, Timestamp now,
+    const std::set<std::string>& dead_letter_tables);
+
+} // namespace rowq::detail::workflow

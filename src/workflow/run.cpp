@@ -1,0 +1,395 @@
+#include "workflow/run.hpp"
+
+#include "base/value_conversions.hpp"
+#include "db/conflict_retry.hpp"
+#include "sql/column_types.hpp"
+
+#include <rowq/failure.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+namespace {
+
+// Another attempt would produce the same value.
+void check_value_size(std::string_view what, std::size_t bytes) {
+    if (bytes <= max_value_bytes) return;
+    throw JobFailure(
+        fmt::format(
+            "{} has {} bytes, but the limit is {}: store it elsewhere, and return a reference to it",
+            what, bytes, max_value_bytes),
+        dead_letter());
+}
+
+ResultState result_state(claim::Ending ending) {
+    switch (ending) {
+    case claim::Ending::acked: return ResultState::done;
+    case claim::Ending::dropped: return ResultState::dropped;
+    case claim::Ending::dead: return ResultState::dead;
+    case claim::Ending::cancelled: return ResultState::cancelled;
+    case claim::Ending::deleted: break;
+    }
+    return ResultState::deleted;
+}
+
+} // namespace
+
+thread_local const Run* Run::running_step_ = nullptr;
+
+Run::Run(std::shared_ptr<const RunContext> context, const Content& job, Marker marker)
+    : context_(std::move(context)), id_(job.id), marker_(std::move(marker)) {}
+
+std::optional<Id> Run::in_step(std::string_view table) {
+    if (running_step_ == nullptr || running_step_->store_.described().name() != table)
+        return std::nullopt;
+    return running_step_->id_;
+}
+
+// That a job is due is only a hint that its parents have ended: anyone may have changed its due time.
+void Run::prepare() try {
+    if (failure_) throw Error(*failure_);
+    if (std::exchange(prepared_, true)) return;
+    const auto& sql = store_.statements();
+    if (!marker_.has_parents) return;
+    parents_ = WorkflowSql::read_waits(store_.read(sql.parent_waits_of(key_)));
+    std::ranges::sort(parents_, {}, &Wait::ordinal);
+    Names scopes;
+    for (const auto& wait : parents_) scopes.push_back(wait.scope);
+    if (judge(parents_, store_.outcomes(scopes), store_.now()).kind == Verdict::Kind::ready) return;
+    store_.require_parking();
+    park(parents_);
+} catch (const Error& error) {
+    failure_ = error;
+    throw;
+}
+
+void Run::add_effects(const consume::Decision& decision, Effects& effects) noexcept {
+    if (!store_.is_open()) return; // the job has not run, so its row tells all
+    const auto& sql = store_.statements();
+    const auto now = store_.now();
+    const std::lock_guard lock(mutex_);
+    if (decision.parks()) {
+        effects.push_back(store_.bound(sql.end_waits(key_, now + recheck_interval)));
+        for (const auto& wait : waits_) effects.push_back(Store::insert(sql.replace_waits, wait));
+    }
+    const auto ending = decision.ending();
+    if (!ending || !marker_.keep_result) return;
+    Promise result{
+        .scope = scope::of(scope::job, key_),
+        .state = result_state(*ending),
+        .changed_at = now,
+        .keep = *marker_.keep_result,
+        .check_at = now + *marker_.keep_result,
+        .queue = context_->queue};
+    if (result.state == ResultState::done)
+        result.value = std::move(result_);
+    else
+        result.value =
+            decision.failure ? decision.failure->last_error : "its handler has dropped it";
+    if (result.state == ResultState::dead) result.dead_letter = context_->dead_letter;
+    effects.push_back(Store::insert(sql.resolve_promises, result));
+}
+
+void Run::committed(const consume::Decision& decision) noexcept {
+    if (decision.parks()) return context_->resolver->hint({.jobs = {key_}}, waits_.front().until);
+    if (!decision.ending() || !marker_.keep_result) return;
+    Hints hints{.scopes = {scope::of(scope::job, key_)}};
+    if (!marker_.group.empty()) hints.scopes.insert(scope::of(scope::group, marker_.group));
+    context_->resolver->hint(std::move(hints));
+}
+
+void Run::set_result(std::string value) {
+    check_value_size("the job's result", value.size());
+    const std::lock_guard lock(mutex_);
+    result_ = std::move(value);
+}
+
+std::vector<JobResult> Run::parents() {
+    Names jobs;
+    for (const auto& wait : parents_) {
+        if (wait.scope.starts_with(scope::job)) jobs.push_back(wait.scope);
+    }
+    auto all = store_.results(jobs);
+    for (const auto& wait : parents_) {
+        if (!wait.scope.starts_with(scope::group)) continue;
+        for (auto& member : store_.group_results(scope::subject(wait.scope)))
+            all.push_back(std::move(member));
+    }
+    return all;
+}
+
+// A finished step does not call its function, so what is inside would not be counted on a later run.
+void Run::begin_call() const {
+    if (suspended_) throw Suspended();
+    if (running_step_ == this)
+        store_.reject("a step cannot contain another step or a wait: put them one after the other");
+}
+
+void Run::begin_wait() const {
+    begin_call();
+    if (context_->has_batches)
+        store_.reject(
+            "a batch handler cannot wait, because all its jobs would have to: handle such "
+            "jobs one at a time");
+    store_.require_parking();
+}
+
+StepName Run::next_step(StepName::Type type, std::string_view name) {
+    store_.check_name(type == StepName::Type::event ? "an event" : "a step", name);
+    const std::lock_guard lock(steps_mutex_);
+    if (!stamp_) load_steps();
+    return {stamp_.value(), type, occurrences_[{type, std::string(name)}], std::string(name)};
+}
+
+void Run::load_steps() {
+    const auto& sql = store_.statements();
+    const auto& t = sql.table();
+    const auto* id = t.find(Role::id);
+    if (id == nullptr || !(t.has(Role::created_at) || sql::is_filled_by_database(*id) ||
+                           sql::has_uuid_type(*id) || t.table.id_format()))
+        store_.reject(
+            "the application chooses this table's ids, so a job could take over the steps "
+            "of an earlier one with its id: describe a created_at column");
+    const Names scopes{scope::of(scope::steps, store_.key_of(id_))};
+    const Effects reads{
+        store_.bound(sql.select_promises(scopes, true)), store_.bound(sql.select_jobs({&id_, 1}))};
+    const auto results = store_.database()->read(claim::effect_calls(reads), {.grows_pool = true});
+    const auto rows = store_.read_jobs(results[1]);
+    if (rows.empty()) reject_ended();
+    for (auto& step : WorkflowSql::read_promises(results[0]))
+        steps_[step.name] = std::move(step.value);
+    stamp_ = rows.begin()->second.stamp;
+}
+
+void Run::reject_ended() const {
+    const bool leased = store_.described().strategy() == ClaimStrategy::lease;
+    store_.reject(
+        fmt::format("job {} has ended elsewhere, so its step was not stored", key_),
+        leased ? ErrorCode::lease_lost : ErrorCode::lock_lost);
+}
+
+std::optional<Run::StepValue> Run::stored(const StepName& step) {
+    const std::lock_guard lock(steps_mutex_);
+    const auto found = steps_.find(step.text());
+    return found == steps_.end() ? std::optional<StepValue>()
+                                 : std::optional<StepValue>(std::in_place, found->second);
+}
+
+// A step that throws is not passed, so a handler that catches the exception can try it again.
+void Run::pass(const StepName& step) {
+    const std::lock_guard lock(steps_mutex_);
+    occurrences_[{step.type, step.name}] = step.occurrence + 1;
+    steps_.erase(step.text());
+}
+
+Promise Run::promise_for(const StepName& step, StepValue value) const {
+    if (value) check_value_size(fmt::format("the value of step \"{}\"", step.name), value->size());
+    const auto now = store_.now();
+    return {
+        .scope = scope::of(scope::steps, key_),
+        .name = step.text(),
+        .state = ResultState::done,
+        .value = std::move(value),
+        .changed_at = now,
+        .check_at = now + recheck_interval,
+        .ordinal = store_.next_ticket()};
+}
+
+// The primary key decides between this worker and one that has lost the job without noticing.
+Run::StepValue Run::store_once(const StepName& step, StepValue value) {
+    auto own = promise_for(step, std::move(value));
+    const auto results = store_.write({Store::insert(store_.statements().add_promises, own)});
+    return results.front().affected > 0 ? std::move(own.value) : first_value(own);
+}
+
+Run::StepValue Run::first_value(const Promise& own) const {
+    auto first = WorkflowSql::read_promises(store_.read(store_.statements().select_promise(own)));
+    if (first.empty()) reject_ended();
+    return std::move(first.front().value);
+}
+
+std::optional<std::string> Run::find_step(std::string_view name) {
+    begin_call();
+    const auto step = next_step(StepName::Type::step, name);
+    const auto found = stored(step);
+    if (!found) return std::nullopt;
+    pass(step);
+    return found->value_or("");
+}
+
+// Also after a suspension, because a step on another thread may have done its work by then.
+std::string Run::store_step(std::string_view name, std::string value) {
+    const auto step = next_step(StepName::Type::step, name);
+    auto first = store_once(step, std::move(value));
+    pass(step);
+    return std::move(first).value_or("");
+}
+
+std::string Run::run_step(std::string_view name, const std::function<std::string(Tx&)>& body) {
+    if (auto found = find_step(name)) return std::move(*found);
+    const auto step = next_step(StepName::Type::step, name);
+    auto value = db::retry_on_conflict(nullptr, [&] { return execute(step, body); });
+    pass(step);
+    return value;
+}
+
+// The step's row is inserted last, so that a frozen worker does not hold up its successor. If the
+// job's row is still unfinished after that, retention cannot have deleted an earlier row of the step.
+std::string Run::execute(const StepName& step, const std::function<std::string(Tx&)>& body) {
+    const auto database = store_.database();
+    const auto isolation = store_.described().isolation();
+    std::shared_ptr<void> reservation;
+    std::unique_ptr<db::PooledTransaction> open; // rolls back unless committed
+    const auto writes = std::make_shared<db::HandlerTransaction>([&]() -> db::Connection& {
+        reservation = context_->reserve_connection();
+        open = database->open_transaction({.isolation = isolation});
+        return open->session();
+    });
+    auto value = [&] {
+        const std::shared_ptr<void> leave(nullptr, [&, outer = running_step_](void*) {
+            running_step_ = outer;
+            writes->close();
+        });
+        running_step_ = this;
+        auto tx = Access::make<Tx>(writes);
+        return body(tx);
+    }();
+    writes->check_committable();
+    if (!open) return store_once(step, std::move(value)).value_or("");
+
+    const auto& sql = store_.statements();
+    const auto own = promise_for(step, value);
+    const bool has_snapshot = database->pool() != nullptr && isolation > Isolation::read_committed;
+    Effects last{Store::insert(sql.add_promises, own)};
+    if (!has_snapshot) last.push_back(store_.bound(sql.select_jobs({&id_, 1})));
+    const auto results = open->session().run(claim::effect_calls(last));
+    if (results.front().affected == 0) {
+        open.reset();
+        return first_value(own).value_or("");
+    }
+    const auto rows = has_snapshot ? store_.jobs({key_}) : store_.read_jobs(results.back());
+    if (rows.empty() || rows.begin()->second.state == JobState::done ||
+        rows.begin()->second.stamp != step.stamp)
+        reject_ended();
+    open->commit();
+    open.reset();
+    writes->committed();
+    return value;
+}
+
+Timestamp Run::deadline(const StepName& step, std::chrono::milliseconds duration) {
+    const auto found = stored(step);
+    const auto value =
+        found ? *found
+              : store_once(
+                    step, std::to_string((store_.now() + duration).time_since_epoch().count()));
+    return clamped_time<std::chrono::microseconds>(
+        parse_number<std::int64_t>(value.value_or("")).value_or(0));
+}
+
+void Run::sleep(std::string_view name, std::chrono::milliseconds duration) {
+    begin_wait();
+    duration = std::max(duration, {}); // as when sleeping until a time that has passed by now
+    store_.check_duration("a sleep", duration);
+    const auto step = next_step(StepName::Type::sleep, name);
+    const auto until = deadline(step, duration);
+    if (until > store_.now()) suspend({{.scope = scope::of(scope::sleep, name), .until = until}});
+    pass(step);
+}
+
+// The answer is a step, so that an event that comes after the timeout does not change it.
+std::optional<std::string> Run::wait_for_event(
+    std::string_view name, std::optional<std::chrono::milliseconds> timeout) {
+    begin_wait();
+    if (timeout)
+        store_.check_duration("the timeout for an event", *(timeout = std::max(*timeout, {})));
+    const auto step = next_step(StepName::Type::event, name);
+    auto answer = stored(step);
+    if (!answer) {
+        std::optional<Timestamp> until;
+        if (timeout)
+            until = deadline(
+                {step.stamp, StepName::Type::deadline, step.occurrence, step.name}, *timeout);
+        const bool timed_out = until && *until <= store_.now();
+        const auto event = scope::of(scope::event, name);
+        const auto sent = store_.promises({event}, true);
+        if (sent.empty() && !timed_out) suspend({{.scope = event, .until = until}});
+        const bool in_time = !sent.empty() && (!timed_out || sent.at(event).changed_at <= until);
+        answer.emplace(store_once(step, in_time ? sent.at(event).value : std::nullopt));
+    }
+    pass(step);
+    return *answer;
+}
+
+// Even if there is nothing to wait for, the waits keep the results for later runs.
+void Run::await_scopes(const Names& scopes) {
+    const auto outcomes = store_.outcomes(scopes);
+    std::vector<Wait> waits;
+    for (const auto& one : std::set(scopes.begin(), scopes.end())) {
+        if (one == scope::of(scope::job, key_) || one == scope::of(scope::group, marker_.group))
+            store_.reject("a job cannot wait for itself, or for a group of which it is a member");
+        if (!outcomes.contains(one)) store_.reject_unknown(one);
+        waits.push_back(
+            {.job = key_,
+             .scope = one,
+             .ordinal = outcomes.at(one).ordinal,
+             .check_at = store_.now() + recheck_interval});
+    }
+    if (judge(waits, outcomes, store_.now()).kind != Verdict::Kind::ready)
+        suspend(std::move(waits));
+    Effects changes;
+    for (const auto& wait : waits)
+        changes.push_back(Store::insert(store_.statements().add_waits, wait));
+    store_.write(changes);
+}
+
+std::vector<JobResult> Run::await(const std::vector<Id>& jobs) {
+    begin_wait();
+    if (jobs.size() > max_parents)
+        store_.reject(
+            fmt::format("a job can await at most {} jobs at once: use a job group", max_parents));
+    Names scopes;
+    for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, store_.key_of(job)));
+    for (;;) { // a redrive can come between the two
+        await_scopes(scopes);
+        auto results = store_.results(scopes);
+        if (std::ranges::count(results, ResultState::pending, &JobResult::state) == 0)
+            return results;
+    }
+}
+
+JobGroup Run::await_group(const std::string& name) {
+    begin_wait();
+    store_.check_name("a job group", name);
+    for (;;) {
+        await_scopes({scope::of(scope::group, name)});
+        if (auto group = store_.group(name); group.complete()) return group;
+    }
+}
+
+// The settlement writes the waits, so a worker that has lost the job changes nothing.
+void Run::park(std::vector<Wait> waits) {
+    const auto ticket = store_.next_ticket();
+    for (auto& wait : waits) {
+        wait.job = store_.key_of(id_);
+        wait.ticket = ticket;
+        wait.check_at =
+            std::min(wait.until.value_or(Timestamp::max()), store_.now() + recheck_interval);
+    }
+    const std::lock_guard lock(mutex_);
+    if (suspended_) return;
+    waits_ = std::move(waits);
+    suspended_ = true;
+}
+
+void Run::suspend(std::vector<Wait> waits) {
+    park(std::move(waits));
+    throw Suspended();
+}
+
+} // namespace rowq::detail::workflow

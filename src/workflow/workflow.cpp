@@ -1,0 +1,332 @@
+// The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
+#include "workflow/workflow.hpp"
+
+#include "workflow/run.hpp"
+
+#include <fmt/format.h>
+
+#include <condition_variable>
+
+namespace rowq {
+
+namespace detail::workflow {
+
+namespace {
+
+// Grows the pool by the largest number of steps that have had a transaction open at once, so that they
+// take no connection from claims. An owned delivery may outlive the broker. Thread safe.
+class StepConnections : public std::enable_shared_from_this<StepConnections> {
+public:
+    explicit StepConnections(BrokerCore& core) : core_(&core) {}
+
+    [[nodiscard]] std::shared_ptr<void> reserve() {
+        const std::lock_guard lock(mutex_);
+        if (++open_ > added_ && core_ != nullptr) {
+            ++added_;
+            core_->add_service_connections(1);
+        }
+        return {nullptr, [self = shared_from_this()](void*) { --self->open_; }};
+    }
+    void detach() {
+        const std::lock_guard lock(mutex_);
+        core_ = nullptr;
+    }
+
+private:
+    std::mutex mutex_;
+    BrokerCore* core_;
+    std::atomic<std::size_t> open_ = 0;
+    std::size_t added_ = 0;
+};
+
+class Workflows final : public broker::Component {
+public:
+    explicit Workflows(BrokerCore& core) : core_(core) {}
+    ~Workflows() override { connections_->detach(); }
+
+    consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
+        const auto& table = table_for(config.table);
+        const auto& dead_letter = config.options->dead_letter;
+        if (!dead_letter.empty() && !config.table.moves_dead_letters_to_queue())
+            table.resolver->add_dead_letter_table(dead_letter);
+        const auto context = std::make_shared<const RunContext>(RunContext{
+            table.store, table.resolver, config.queue, dead_letter, bool(config.handler.call_batch),
+            [connections = connections_] { return connections->reserve(); }});
+        return [context](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+            auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
+            return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
+        };
+    }
+
+    std::vector<runtime::Service*> services() override {
+        std::vector<runtime::Service*> all;
+        for (const auto& table : tables_)
+            std::ranges::copy(table.second.resolver->services(), std::back_inserter(all));
+        return all;
+    }
+
+    void catch_up() override {
+        for (const auto& table : tables_) table.second.resolver->catch_up();
+    }
+
+private:
+    struct JobTable {
+        std::shared_ptr<Store> store;
+        std::shared_ptr<Resolver> resolver;
+    };
+
+    // Subscriptions that describe the same roles share one.
+    const JobTable& table_for(const TableSpec& described) {
+        std::set<Role> roles;
+        for (const auto& column : described.columns()) roles.insert(column.role);
+        auto& table = tables_[{described.name(), roles}];
+        if (table.store) return table;
+        table.store =
+            std::make_shared<Store>(core_.database(), core_.clock(), core_.notifier(), described);
+        table.resolver = std::make_shared<Resolver>(
+            core_.shared_runtime(), table.store,
+            Resolver::Callbacks{
+                [this, name = described.name()] { return core_.has_control_tables(name); },
+                [this, name = described.name()](const std::string& text) {
+                    core_.observer()->on(
+                        {.kind = Event::Kind::warning, .table = name, .text = text});
+                }});
+        return table;
+    }
+
+    BrokerCore& core_;
+    const std::shared_ptr<StepConnections> connections_ = std::make_shared<StepConnections>(core_);
+    std::map<std::pair<std::string, std::set<Role>>, JobTable> tables_;
+};
+
+// Null for a plain job. Workflows are the only attachments.
+Run* run_of(const Delivery& delivery) noexcept {
+    const auto* job = dynamic_cast<const consume::Job*>(&Access::state(delivery));
+    return job != nullptr ? static_cast<Run*>(job->attachment()) : nullptr;
+}
+
+// Calls `is_done` until it returns true or the time is up. Once the database has answered, the wait
+// outlasts an outage.
+void poll_until(
+    std::chrono::milliseconds timeout, const std::stop_token& stop,
+    const std::function<bool()>& is_done) {
+    using namespace std::chrono_literals;
+    using Steady = std::chrono::steady_clock;
+    const auto start = Steady::now();
+    const auto deadline = start + std::clamp<std::chrono::milliseconds>(timeout, {}, max_duration);
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any stopped;
+    for (bool done = is_done(); !done && Steady::now() < deadline && !stop.stop_requested();) {
+        const auto pause = std::clamp<Steady::duration>((Steady::now() - start) / 4, 2ms, 200ms);
+        stopped.wait_until(
+            lock, stop, std::min(Steady::now() + pause, deadline), [] { return false; });
+        try {
+            done = is_done();
+        } catch (const Error& error) {
+            if (error.code() == ErrorCode::closed || !control::is_outage(error)) throw;
+        }
+    }
+}
+
+// Commits changes to the promise `changed`, in `tx` if that is not null, and wakes its waiters.
+db::Results change_promise(
+    const std::shared_ptr<Store>& store, Tx* tx, const std::string& changed,
+    const std::function<Effects(const sql::WorkflowSql&)>& changes) {
+    const auto wake = [store, changed] { resolve_now(*store, {.scopes = {changed}}); };
+    if (tx == nullptr) {
+        auto results = store->write(changes(store->statements()));
+        wake();
+        return results;
+    }
+    auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*tx));
+    handler.after_commit(wake);
+    return handler.run(db::library_of(store->database()->kind()), [&](db::Transaction& in) {
+        const auto& sql =
+            store->statements([&](const std::string& text) { return store->read(in, text); });
+        return in.run(claim::effect_calls(changes(sql)));
+    });
+}
+
+bool send_event(
+    const std::shared_ptr<Store>& store, Tx* tx, std::string_view name, std::string_view value,
+    std::chrono::milliseconds keep) {
+    store->check_name("an event", name);
+    store->check_duration("the time to keep an event", keep);
+    if (value.size() > max_value_bytes)
+        store->reject(fmt::format(
+            "the event's value has {} bytes, but the limit is {}: store it elsewhere, and send a "
+            "reference to it",
+            value.size(), max_value_bytes));
+    const auto now = store->now();
+    const Promise event{scope::of(scope::event, name),
+                        "",
+                        ResultState::done,
+                        std::string(value),
+                        now,
+                        keep,
+                        now + keep};
+    const auto insert = [&](const auto& sql) {
+        return Effects{Store::insert(sql.add_promises, event)};
+    };
+    return change_promise(store, tx, event.scope, insert).front().affected > 0;
+}
+
+void open_group(const std::shared_ptr<Store>& store, Tx* tx, const std::string& name) {
+    store->check_name("a job group", name);
+    change_promise(store, tx, scope::of(scope::group, name), [&](const auto&) {
+        return Effects{store->open_group(name)};
+    });
+}
+
+void close_group(const std::shared_ptr<Store>& store, Tx* tx, const std::string& name) {
+    store->check_name("a job group", name);
+    const auto key = scope::of(scope::group, name);
+    const auto results = change_promise(store, tx, key, [&](const sql::WorkflowSql& sql) {
+        auto changes = store->close_group(name, ResultState::done);
+        changes.push_back(store->bound(sql.select_promise({key})));
+        return changes;
+    });
+    const auto found = sql::WorkflowSql::read_promises(results.back());
+    if (found.empty() || found.front().state == ResultState::pending) store->reject_unknown(key);
+}
+
+} // namespace
+
+std::unique_ptr<broker::Component> make_component(BrokerCore& core) {
+    return std::make_unique<Workflows>(core);
+}
+
+} // namespace detail::workflow
+
+std::string_view to_string(ResultState state) noexcept {
+    switch (state) {
+    case ResultState::pending: return "pending";
+    case ResultState::done: return "done";
+    case ResultState::dropped: return "dropped";
+    case ResultState::dead: return "dead";
+    case ResultState::cancelled: return "cancelled";
+    case ResultState::deleted: break;
+    }
+    return "deleted";
+}
+
+const std::string& JobResult::required_value() const {
+    if (value) return *value;
+    throw Error(
+        ErrorCode::not_found,
+        fmt::format(
+            "job {} has no result, because it {}", printable(to_string(id)),
+            state == ResultState::done ? "returned nothing"
+                                       : fmt::format("is {}", to_string(state))));
+}
+
+bool Delivery::keeps_result() const noexcept {
+    const auto* run = detail::workflow::run_of(*this);
+    return run != nullptr && run->keeps_result();
+}
+
+void Delivery::set_encoded_result(std::string value) const {
+    if (auto* run = detail::workflow::run_of(*this)) run->set_result(std::move(value));
+}
+
+Workflow::Workflow(const Delivery& delivery) {
+    auto* job =
+        delivery ? dynamic_cast<detail::consume::Job*>(&detail::Access::state(delivery)) : nullptr;
+    if (job == nullptr)
+        throw Error(
+            ErrorCode::invalid_config,
+            "a Workflow needs the unsettled delivery that its handler was given");
+    run_ = std::static_pointer_cast<detail::workflow::Run>(job->require_attachment());
+}
+
+std::string Workflow::run_step(
+    std::string_view name, const std::function<std::string(Tx&)>& body) const {
+    return run_->run_step(name, body);
+}
+std::optional<std::string> Workflow::find_step(std::string_view name) const {
+    return run_->find_step(name);
+}
+std::string Workflow::store_step(std::string_view name, std::string_view value) const {
+    return run_->store_step(name, std::string(value));
+}
+void Workflow::sleep(std::string_view name, std::chrono::milliseconds duration) const {
+    run_->sleep(name, duration);
+}
+std::optional<std::string> Workflow::wait_for_event(
+    std::string_view name, std::optional<std::chrono::milliseconds> timeout) const {
+    return run_->wait_for_event(name, timeout);
+}
+std::vector<JobResult> Workflow::await(const std::vector<Id>& jobs) const {
+    return run_->await(jobs);
+}
+JobGroup Workflow::await_group(std::string_view name) const {
+    return run_->await_group(std::string(name));
+}
+std::vector<JobResult> Workflow::parents() const { return run_->parents(); }
+bool Workflow::suspended() const noexcept { return run_->waits(); }
+
+WorkflowClient::WorkflowClient(Broker& broker, const AnyTable& table)
+    : store_(std::make_shared<detail::workflow::Store>(
+          broker, detail::TableSpec(detail::Access::description(table)))) {}
+
+// Keeps each result once it has it, because a short expiry may pass while the others are awaited.
+std::vector<JobResult> WorkflowClient::results(
+    const std::vector<Id>& jobs, std::chrono::milliseconds timeout, std::stop_token stop) const {
+    using namespace detail::workflow;
+    std::vector<JobResult> all(jobs.size());
+    const auto is_pending = [](const JobResult& one) { return one.state == ResultState::pending; };
+    poll_until(timeout, stop, [&] {
+        Names scopes;
+        for (std::size_t i = 0; i < jobs.size(); ++i) {
+            if (is_pending(all[i]))
+                scopes.push_back(scope::of(scope::job, store_->key_of(jobs[i])));
+        }
+        auto found = store_->results(scopes);
+        for (auto next = found.begin(); auto& one : all) {
+            if (is_pending(one)) one = std::move(*next++);
+        }
+        return std::ranges::none_of(all, is_pending);
+    });
+    return all;
+}
+
+bool WorkflowClient::send_event(
+    std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, nullptr, name, value, keep);
+}
+bool WorkflowClient::send_event(
+    Tx& tx, std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, &tx, name, value, keep);
+}
+void WorkflowClient::open_group(std::string_view name) const {
+    detail::workflow::open_group(store_, nullptr, std::string(name));
+}
+void WorkflowClient::open_group(Tx& tx, std::string_view name) const {
+    detail::workflow::open_group(store_, &tx, std::string(name));
+}
+void WorkflowClient::close_group(std::string_view name) const {
+    detail::workflow::close_group(store_, nullptr, std::string(name));
+}
+void WorkflowClient::close_group(Tx& tx, std::string_view name) const {
+    detail::workflow::close_group(store_, &tx, std::string(name));
+}
+
+JobGroup WorkflowClient::group(
+    std::string_view name, std::chrono::milliseconds timeout, std::stop_token stop) const {
+    using namespace detail::workflow;
+    store_->check_name("a job group", name);
+    if (timeout.count() > 0)
+        poll_until(timeout, stop, [&] {
+            const auto found = store_->outcomes({scope::of(scope::group, name)});
+            return found.empty() || found.begin()->second.state != ResultState::pending;
+        });
+    return store_->group(std::string(name));
+}
+
+std::vector<JobResult> WorkflowClient::group_results(std::string_view name) const {
+    store_->check_name("a job group", name);
+    return store_->group_results(std::string(name));
+}
+
+} // namespace rowq

@@ -1,0 +1,15 @@
+// How workflows plug into a broker and its publishers.
+#pragma once
+
+#include "broker/broker_core.hpp"
+#include "publish/inserts.hpp"
+
+namespace rowq::detail::workflow {
+
+// Attaches a Run to the deliveries that need one, and runs a Resolver for each job table.
+[[nodiscard]] std::unique_ptr<broker::Component> make_component(BrokerCore& core);
+
+// Writes the promises and waits of new jobs in the transaction that inserts them.
+[[nodiscard]] PushEffects::Source push_effects(Broker& broker, const TableSpec& table);
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,150 @@
+// Results, dependencies and steps of commands and endpoints.
+#include "cli/program_fixture.hpp"
+#include "http/server.hpp"
+
+#include <nlohmann/json.hpp>
+
+namespace rowq::test { namespace {
+
+class ScriptWorkflows : public CliTest {
+protected:
+    using Lines = std::vector<std::string>;
+
+    // Each payload is a script. A job is dead after one failure, unless `options` say otherwise.
+    [[nodiscard]] auto start_script_worker(const std::string& options = "--max-attempts 1") const {
+        return start("exec " + work(options + R"sh( -v --exec 'eval "$(cat)"' >>out 2>>log)sh"));
+    }
+    // Returns standard output, followed by standard error.
+    std::string expect_exit(int status, const std::string& command_line) const {
+        const auto ended = run(command_line);
+        EXPECT_EQ(ended.status, status) << command_line << '\n' << ended.err;
+        return ended.out + ended.err;
+    }
+    void expect_exit(int status, const std::string& command_line, const std::string& words) const {
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, words, expect_exit(status, command_line));
+    }
+    [[nodiscard]] std::string pushed(const std::string& arguments) const {
+        const auto line = expect_exit(0, "rowq push " + arguments);
+        return line.substr(0, line.find('\n'));
+    }
+
+    const std::string push_and_wait = "rowq push --wait --timeout 60s ";
+    const std::string await_result = "rowq result --timeout 60s ";
+};
+
+ROWQ_EVERY_CASE(ScriptWorkflows);
+
+TEST_P(ScriptWorkflows, return_their_output_and_their_fate) {
+    expect_exit(75, R"(rowq push --wait --timeout 1ms 'printf "a\0\377"')", "job 1 is pending");
+    const auto plain = pushed("'echo plain'");
+    const auto worker = start_script_worker();
+    EXPECT_EQ(expect_exit(0, await_result + "1"), std::string("a\0\377", 3));
+    expect_exit(0, "rowq result 1 --json", R"({"id":1,"state":"done","value_base64":"YQD/")");
+    expect_exit(4, "rowq result " + plain);
+    EXPECT_EQ(expect_exit(0, push_and_wait + "'(sleep 0.2; echo late) &'"), "late\n");
+    EXPECT_EQ(expect_exit(0, push_and_wait + "'head -c 1048576 /dev/zero'").size(), 1U << 20U);
+    expect_exit(65, push_and_wait + "'yes; sleep 600'", "1 MiB");
+    expect_exit(7, push_and_wait + "'echo drop >$ROWQ_OUTCOME'");
+    expect_exit(
+        65, R"(printf 'printf a\nexit 3\necho c' | )" + push_and_wait + "--lines",
+        "a\n\nc\nrowq: job");
+    EXPECT_EQ(lines("out"), Lines{"plain"});
+    for (const char* mistake : {"--after ''", "--group ''", "--run-anyway", "--timeout 1s"})
+        expect_exit(2, std::string("rowq push x ") + mistake);
+}
+
+TEST_P(ScriptWorkflows, read_their_parents) {
+    const auto good = pushed("--result 'printf a'"), bad = pushed("--keep-result 1h false");
+    expect_exit(0, R"(printf 'printf b\nprintf c' | rowq push --lines --group g)");
+    const auto join =
+        pushed("--result --after " + good + " --after-group g 'rowq job parents --raw'");
+    const auto worker = start_script_worker();
+    expect_exit(65, push_and_wait + "--after " + bad + " 'echo >ran'");
+    EXPECT_EQ(
+        expect_exit(
+            0, push_and_wait + "--run-anyway --after " + bad + " --after " + good +
+                   " 'rowq job parents'"),
+        "\na\n");
+    expect_exit(75, "rowq result " + join);
+    EXPECT_EQ(expect_exit(0, "rowq group close -q g && " + await_result + join), "abc");
+    EXPECT_TRUE(lines("ran").empty());
+}
+
+TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
+    std::ofstream(folder / "flow") << R"sh(
+        export ROWQ_DB=nowhere: ROWQ_CONFIG=missing
+        trap '' TERM
+        for name in a b; do rowq step $name -- sh -c 'echo parallel >>ran' & done; wait
+        for n in 1 2; do rowq step loop printf '%s\0%s%s' $n '' '[-v]' | tr '\0' _; done
+        rowq step flaky -- sh -c 'echo flaky >>ran; exit $((ROWQ_ATTEMPT == 1 ? 42 : 0))' || exit
+        rowq job progress 1/2 halfway || exit
+        who=$(timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses' | cat)
+        rowq job sleep nap 200ms; echo $? >>statuses
+        rowq job wait-for-event never --timeout 200ms
+        echo " $? $who $ROWQ_ATTEMPT"; echo end >>ran)sh";
+    const auto job = pushed("--result <flow");
+    const std::string options = "--max-attempts 2 --backoff 1ms..1ms";
+    auto worker = start_script_worker(options);
+    ASSERT_TRUE(eventually_logs("job 1 is waiting"));
+    EXPECT_TRUE(eventually_logs("exit status 42"));
+    worker->signal(SIGKILL);
+    static_cast<void>(worker->wait());
+    EXPECT_TRUE(lines("statuses").empty());
+
+    expect_exit(0, "printf ada | rowq event send approved - --json", R"("sent":true)");
+    expect_exit(0, "rowq event send approved eve", "sent before");
+    worker = start_script_worker(options);
+    EXPECT_EQ(expect_exit(0, await_result + job), "1_[-v]2_[-v] 75 ada 2\n");
+    EXPECT_EQ(lines("ran"), (Lines{"parallel", "parallel", "flaky", "flaky", "end"}));
+    EXPECT_EQ(run("sort -u statuses; grep -c 'snooze\\|failed' log").out, "0\n1\n");
+}
+
+TEST_P(ScriptWorkflows, await_jobs_and_end_at_a_call_that_fails) {
+    const auto child = pushed("--group g --queue other 'echo child'");
+    const auto job = pushed("--result 'rowq job await " + child + " && rowq job await-group g'");
+    expect_exit(9, work("--exec sh --id " + job), "is waiting");
+    expect_exit(0, work("--exec sh --id " + child) + " && rowq group close g");
+    const auto worker = start_script_worker();
+    EXPECT_EQ(expect_exit(0, await_result + job), "child\n");
+
+    const auto expect_fatal = [&](const std::string& call, const std::string& words) {
+        expect_exit(65, push_and_wait + "'" + call + "; echo >>went_on'", words);
+    };
+    expect_fatal("rowq job await 999", "999");
+    expect_fatal("rowq job sleep nap soon", "soon");
+    expect_fatal("rowq step big -- yes", "1 MiB");
+    expect_fatal("rowq step outer -- rowq job sleep inner 1s", "cannot contain");
+    expect_fatal("rowq step a -- sleep 600 & rowq step a -- sleep 600", "one name");
+    EXPECT_TRUE(lines("went_on").empty());
+
+    expect_exit(2, "rowq step a -- true", "rowq work");
+    expect_exit(65, push_and_wait + "'ROWQ_JOB_SECRET=guess rowq job parents'", "exit status 1");
+    expect_exit(
+        1, "env $(" + push_and_wait + "'env | grep -e _SOCKET= -e JOB_SECRET=') rowq job parents",
+        "not running");
+}
+
+TEST_P(ScriptWorkflows, have_results_and_parents_in_batches_and_endpoints) {
+    const auto batches = work("--batch 3 --drain --max-attempts 1 --with-parents --exec ");
+    const auto first = pushed("--result a"), plain = pushed("b");
+    const auto second = pushed("--result --after " + first + " c");
+    expect_exit(0, batches + "cat");
+    const auto line = nlohmann::json::parse(expect_exit(0, "rowq result " + second));
+    EXPECT_EQ(line.at("parents").at(0).at("value"), expect_exit(0, "rowq result " + first));
+    expect_exit(0, "rowq push --result x && " + batches + "'seq 2'", "2 lines for 1 jobs");
+    expect_exit(0, "rowq push x && " + batches + "'rowq job sleep a 1s; true'", "with --batch");
+
+    const cli::http::Server server({}, [](const cli::http::Request& request) {
+        const auto body = nlohmann::json::parse(request.body);
+        const auto size = std::stoul(body.at("payload").get<std::string>());
+        return cli::http::Response{.body = size > 0 ? std::string(size, '\xff') : request.body};
+    });
+    const auto worker = start(
+        "exec env no_proxy='*' " +
+        work("--with-parents --post http://" + server.endpoint().to_string()));
+    EXPECT_EQ(expect_exit(0, push_and_wait + "1048576").size(), 1U << 20U);
+    expect_exit(65, push_and_wait + "1048577", "1 MiB");
+    expect_exit(0, push_and_wait + "0 --after " + pushed("--result 3"), R"("value_base64":"////")");
+}
+
+}} // namespace rowq::test

@@ -1,0 +1,523 @@
+// Results, dependencies, job groups and steps. Crashes are in faults/workflow_faults_test.cpp.
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+#include "support/required.hpp"
+
+#include <rowq/failure.hpp>
+#include <rowq/rowq.hpp>
+#include <rowq/testing.hpp>
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <future>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class Workflows : public QueueTest {
+protected:
+    using enum ResultState;
+    using Text = const std::string&;
+
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped()) return;
+        session().run("DROP TABLE jobs; CREATE TABLE ledger (entry varchar(50))");
+        console.emplace(broker());
+        use(create_standard_table(
+            *console, {.name = "jobs", .claim = strategy(), .unique_keys = true}));
+    }
+    void TearDown() override {
+        gate.open();
+        workers.reset();
+    }
+    void use(const rowq::Table<void>& described) {
+        table = described;
+        publisher.emplace(*console, table, "q");
+        client.emplace(*console, table);
+    }
+
+    Id push(Text payload, PushOptions with = {}) {
+        if (!with.keep_result) with.keep_result = 1h;
+        return publisher->push(payload, with);
+    }
+    std::vector<Id> push_numbers(int jobs, const PushOptions& with = {.keep_result = 1h}) {
+        std::vector<std::string> payloads;
+        for (int i = 0; i < jobs; ++i) payloads.push_back(std::to_string(i));
+        return publisher->push_many(payloads, with);
+    }
+    // Replaces the workers.
+    template <class F>
+    void work(F handler, std::size_t threads = 4) {
+        workers.emplace(database().url(), options());
+        workers->subscribe(table, "q", std::move(handler))
+            .workers(threads)
+            .poll_interval(often)
+            .backoff(1ms, 1ms);
+        workers->start();
+    }
+    // Returns its payload and its parents' results. The payload "bad" dies while `broken`.
+    void work_on_graphs(std::size_t threads = 4) {
+        work(
+            [this](std::string text, const Delivery& delivery) {
+                ++runs;
+                if (text == "bad" && broken) throw JobFailure("no such file", dead_letter());
+                for (const auto& parent : Workflow(delivery).parents())
+                    text += fmt::format(
+                        "({})", parent.value.value_or(std::string(rowq::to_string(parent.state))));
+                return text;
+            },
+            threads);
+    }
+    [[nodiscard]] std::string value_of(const Id& id) {
+        const auto result = client->result(id, soon);
+        return result.value.value_or(fmt::format(
+            "{}: {}{}", rowq::to_string(result.state), result.error,
+            result.state == pending ? recorder->troubles() : ""));
+    }
+    [[nodiscard]] bool becomes(const Id& id, JobState state) {
+        return eventually(
+            soon,
+            [&] {
+                const auto shown = admin().show(id);
+                return shown && shown->job.state == state;
+            },
+            20ms);
+    }
+    [[nodiscard]] Admin admin() { return {*console, table}; }
+    [[nodiscard]] long long rows(Text from) {
+        return session().number("SELECT count(*) FROM " + from);
+    }
+    template <class F>
+    void expect_error(ErrorCode code, Text words, F call) {
+        const auto error = error_of([&] { static_cast<void>(call()); });
+        ASSERT_TRUE(error) << words;
+        EXPECT_EQ(error->code(), code) << error->what();
+        EXPECT_NE(error->text().find(words), std::string::npos) << error->what();
+    }
+
+    Gate gate;
+    std::atomic<int> runs = 0;
+    std::atomic<bool> broken = true;
+    rowq::Table<void> table = standard_table();
+    std::optional<Broker> console, workers;
+    std::optional<Publisher<std::string>> publisher;
+    std::optional<WorkflowClient> client;
+};
+ROWQ_EVERY_CASE(Workflows);
+
+// For what does not depend on how jobs are claimed.
+class WorkflowsOnLeases : public Workflows {};
+ROWQ_CASES(WorkflowsOnLeases, cases_of(ClaimStrategy::lease));
+
+TEST_P(Workflows, a_result_commits_with_the_ack_and_tells_every_other_end) {
+    work([](Text job, const Delivery& delivery, Tx& tx) {
+        EXPECT_EQ(delivery.headers(), "{}");
+        delivery.set_result(
+            job == "huge" ? std::string(max_value_bytes + 1, 'x')
+                          : fmt::format("{}\xff{}", '\0', delivery.attempt()));
+        tx.run("INSERT INTO ledger VALUES ($1)", job);
+        return job == "drop" ? drop() : delivery.attempt() == 1 ? retry() : ack();
+    });
+    const auto plain = publisher->push("plain");
+    EXPECT_EQ(value_of(push("ack")), fmt::format("{}\xff{}", '\0', 2));
+    EXPECT_EQ(value_of(push("drop")), "dropped: its handler has dropped it");
+    EXPECT_TRUE(value_of(push("huge")).starts_with("dead: the job's result has 1048577 bytes"));
+    EXPECT_EQ(rows("ledger WHERE entry <> 'plain'"), 1);
+    expect_error(ErrorCode::not_found, "--result", [&] { return client->result(plain); });
+}
+
+TEST_P(Workflows, a_thousand_results_of_batches_all_arrive) {
+    const auto ids = push_numbers(scaled(1'000));
+    const auto value_for = [](Text job) {
+        return job + std::string(std::stoi(job) < scaled(60) ? 300'000 : 0, '\0');
+    };
+    auto waiting = std::async([&] { return client->results(ids, 2 * soon); });
+    work(
+        [&](std::span<const std::string> jobs, std::span<const Delivery> deliveries) {
+            for (std::size_t i = 0; i < jobs.size(); ++i)
+                deliveries[i].set_result(value_for(jobs[i]));
+        },
+        2);
+    const auto results = waiting.get();
+    for (std::size_t i = 0; i < ids.size(); ++i)
+        ASSERT_TRUE(results[i].value == value_for(std::to_string(i))) << i;
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Workflows, a_thousand_diamonds_each_join_once) {
+    std::vector<NewJob<std::string>> sides, joins;
+    for (const auto& top : push_numbers(scaled(1'000))) {
+        for (const auto* side : {"l", "r"}) sides.push_back({side, {.after = {top}}});
+    }
+    const auto ids = publisher->push_many(sides, {.keep_result = 1h});
+    for (std::size_t i = 0; i < ids.size(); i += 2)
+        joins.push_back({"j", {.after = {ids[i + 1], ids[i]}}});
+    work_on_graphs(8);
+    const auto results =
+        client->results(publisher->push_many(joins, {.keep_result = 1h}), 4 * soon);
+    for (std::size_t i = 0; i < results.size(); ++i)
+        ASSERT_EQ(results[i].value, fmt::format("j(r({0}))(l({0}))", i));
+    EXPECT_EQ(runs, 4 * scaled(1'000));
+}
+
+TEST_P(Workflows, dependents_die_with_their_parent_and_are_revived_with_it) {
+    const auto parent = push("bad"), child = push("c", {.after = {parent}});
+    const auto grandchild = push("g", {.after = {child}}),
+               cleanup = push("a", {.after = {child}, .run_anyway = true});
+    const auto unwanted = push("u", {.after = {parent}});
+    EXPECT_EQ(admin().cancel(unwanted), CancelResult::cancelled);
+    work_on_graphs();
+    EXPECT_EQ(value_of(cleanup), "a(dead)");
+    EXPECT_EQ(value_of(grandchild), "dead: its parent job 2 is dead");
+    EXPECT_NE(admin().explain(child).reasons.at(0).message.find("job 1"), std::string::npos);
+    EXPECT_EQ(admin().redrive({.ids = {child}}), 1); // in vain
+    ASSERT_TRUE(becomes(child, JobState::dead));
+    broken = false;
+    EXPECT_EQ(admin().redrive({.ids = {parent}}), 1);
+    EXPECT_TRUE(eventually([&] { return value_of(grandchild) == "g(c(bad))"; }));
+    EXPECT_EQ(client->result(unwanted).state, cancelled);
+    EXPECT_EQ(runs, 5);
+}
+
+TEST_P(Workflows, waiters_learn_of_each_end_outside_the_handler) {
+    const auto parents = push_numbers(5, {.delay = 1h, .keep_result = 1h, .group = "g"});
+    const auto direct = push("d", {.after = parents, .run_anyway = true});
+    const auto callback = push("c", {.after_group = "g", .run_anyway = true});
+    client->close_group("g");
+    work_on_graphs();
+    admin().cancel(1);
+    admin().delete_job(2);
+    admin().cancel_all({.ids = {3}});
+    session().run("DELETE FROM jobs WHERE id = 4; UPDATE jobs SET attempt = 26 WHERE id = 5");
+    admin().retry_now({.ids = {5}});
+    EXPECT_EQ(value_of(direct), "d(cancelled)(deleted)(cancelled)(deleted)(dead)");
+    EXPECT_EQ(value_of(callback), "c(cancelled)(deleted)(cancelled)(deleted)(dead)");
+}
+
+TEST_P(Workflows, a_dependent_is_due_only_when_its_parents_have_ended) {
+    const auto parent = push("p", {.delay = 1h}), child = push("c", {.after = {parent}});
+    const auto later = push("l", {.delay = 2h, .after = {parent}});
+    const auto is_due = "retry_after < " + instant_from_now(database(), 600);
+    EXPECT_EQ(count(is_due), 0); // so no older worker takes it either
+    session().run("UPDATE jobs SET retry_after = created_at WHERE id = 2");
+    work_on_graphs();
+    ASSERT_TRUE(becomes(child, JobState::waiting));
+    EXPECT_EQ(runs + count("attempt <> 1"), 0);
+    admin().retry_now({.ids = {parent}});
+    EXPECT_EQ(value_of(child), "c(p)");
+    EXPECT_TRUE(becomes(later, JobState::scheduled));
+    workers.reset();
+    push("after a finished job", {.after = {child}});
+    EXPECT_EQ(count(is_due), 1);
+}
+
+TEST_P(Workflows, a_callback_follows_the_close_and_the_last_run_of_every_member) {
+    std::atomic<int> callbacks = 0;
+    work(
+        [&](Text job, const Delivery& delivery, Tx& tx) {
+            if (job == "callback") return ++callbacks, runs.load();
+            ++runs;
+            if (job == "7" && delivery.attempt() < 3) throw std::runtime_error("busy");
+            if (job == "splits" && gate.wait())
+                publisher->push_many(tx, {"a", "7"}, {.group = "g"});
+            return 0;
+        },
+        8);
+    const auto first = push_numbers(20, {.group = "g"});
+    const auto callback = push("callback", {.after_group = "g"});
+    EXPECT_EQ(value_of(push("after all members so far", {.after = first})), "0");
+    EXPECT_EQ(client->result(callback).state, pending);
+    push("splits", {.group = "g"});
+    client->close_group("g");
+    gate.open();
+    EXPECT_EQ(client->result(callback, soon).get<int>(), 22 + 1 + 1 + 4);
+    EXPECT_EQ(callbacks, 1);
+    EXPECT_EQ(client->group("g").done, 23);
+    expect_error(
+        ErrorCode::invalid_config, "is complete", [&] { return push("late", {.group = "g"}); });
+}
+
+TEST_P(WorkflowsOnLeases, a_failed_member_stops_only_the_callback_for_success) {
+    const auto members = publisher->push_many({"ok", "bad"}, {.group = "g"});
+    const auto success = push("s", {.after_group = "g"}),
+               completion = push("c", {.after_group = "g", .run_anyway = true});
+    client->open_group("empty");
+    for (const auto* name : {"g", "empty"}) client->close_group(name);
+    work_on_graphs();
+    EXPECT_EQ(value_of(push("e", {.after_group = "empty"})), "e");
+    EXPECT_EQ(value_of(completion), "c(ok)(dead)");
+    EXPECT_EQ(value_of(success), "dead: the job group \"g\" has failed: its member 2 is dead");
+    broken = false;
+    admin().redrive({.ids = members});
+    EXPECT_TRUE(client->group("g", soon).succeeded());
+    EXPECT_TRUE(eventually([&] { return value_of(success) == "s(ok)(bad)"; }));
+}
+
+TEST_P(WorkflowsOnLeases, a_dead_letter_stays_dead_when_its_new_queue_is_consumed) {
+    const auto parent = push("p"), child = push("c", {.after = {parent}});
+    workers.emplace(broker());
+    workers->subscribe(table, "q", [](Text) { return dead_letter(); })
+        .max_attempts(3)
+        .dead_letter("failed");
+    workers->subscribe(table, "failed", [&](Text) { gate.wait(); });
+    workers->start();
+    EXPECT_EQ(client->result(child, soon).state, dead);
+    gate.open();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(client->result(parent).state, dead);
+}
+
+TEST_P(WorkflowsOnLeases, a_refused_push_stores_nothing) {
+    const auto plain = publisher->push("plain");
+    const auto refuses = [&](ErrorCode code, Text words, const PushOptions& with) {
+        expect_error(code, words, [&] { return push("x", with); });
+    };
+    for (const Id& unknown : {Id(2), plain, Id("7b")}) // the first is the id that the job would get
+        refuses(ErrorCode::not_found, "no result is kept", {.after = {unknown}, .group = "g"});
+    refuses(ErrorCode::not_found, "no job group", {.after_group = "g"});
+    refuses(ErrorCode::invalid_config, "is a member", {.after_group = "g", .group = "g"});
+    refuses(ErrorCode::invalid_config, "1 to 200 bytes", {.group = ""});
+    refuses(ErrorCode::invalid_config, "100 years", {.keep_result = -1s});
+    expect_error(ErrorCode::invalid_config, "limit", [&] {
+        return client->send_event("e", std::string(max_value_bytes + 1, 'x'));
+    });
+    const auto bare = rowq::table("jobs").id("id", generated).queue("queue").payload("payload");
+    use(bare);
+    refuses(ErrorCode::invalid_config, "headers column", {});
+    use(bare.headers("headers"));
+    refuses(ErrorCode::invalid_config, "due_at", {.after = {plain}});
+    use(bare.headers("headers").due_at("retry_after"));
+    refuses(ErrorCode::invalid_config, "failed_at", {.after = {plain}});
+    EXPECT_EQ(count() + rows("rowq_promises") + rows("rowq_waits"), 1);
+    session().run("DROP TABLE rowq_waits");
+    use(table);
+    refuses(ErrorCode::schema, "rowq migrate", {});
+}
+
+TEST_P(WorkflowsOnLeases, a_unique_job_can_be_a_parent_and_a_dependent) {
+    const auto parent = publisher->push_unique("p", "p", {.push = {.keep_result = 1h}}).id;
+    const UniqueOptions after{.push = {.keep_result = 1h, .after = {parent}}};
+    const auto child = publisher->push_unique("c", "c", after).id;
+    EXPECT_EQ(publisher->push_unique("c", "again", after).id, child);
+    work_on_graphs();
+    EXPECT_EQ(value_of(child), "c(p)");
+}
+
+TEST_P(WorkflowsOnLeases, a_new_table_inherits_nothing_from_the_one_that_had_its_name) {
+    const auto handler = [](Text job, const Delivery& delivery) {
+        return Workflow(delivery).step("s", [&] { return job; });
+    };
+    work(handler);
+    EXPECT_EQ(value_of(push("old")), "old");
+    EXPECT_EQ(value_of(push("same id", {.columns = {{"id", 1}}})), "same id");
+    workers.reset();
+    session().run("DROP TABLE jobs");
+    create_standard_table(*console, {.name = "jobs"});
+    EXPECT_EQ(rows("rowq_promises"), 0);
+}
+
+TEST_P(Workflows, a_hundred_parents_await_their_children_with_one_worker_and_one_slot) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    const auto ids = push_numbers(scaled(100));
+    work(
+        [&](Text job, const Delivery& delivery) {
+            EXPECT_EQ(delivery.attempt(), 1);
+            if (job.starts_with('c')) return ++runs, job;
+            const Workflow flow(delivery);
+            const auto child = flow.step("push", [&](Tx& tx) {
+                return publisher->push(tx, "c" + job, {.keep_result = 0s});
+            });
+            return flow.await({child}).at(0).get();
+        },
+        1);
+    for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(value_of(ids[i]), fmt::format("c{}", i));
+    EXPECT_EQ(runs, scaled(100));
+}
+
+TEST_P(Workflows, a_thousand_events_arrive_between_the_check_and_the_wait) {
+    const auto ids = push_numbers(scaled(1'000));
+    work(
+        [&](Text job, const Delivery& delivery) {
+            try {
+                return Workflow(delivery).wait_for_event(job).value();
+            } catch (const Suspended&) {
+                EXPECT_TRUE(client->send_event(job, "v" + job));
+                throw;
+            }
+        },
+        8);
+    const auto results = client->results(ids, 4 * soon);
+    for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(results[i].value, fmt::format("v{}", i));
+    EXPECT_FALSE(client->send_event("0", "second"));
+}
+
+TEST_P(Workflows, a_new_release_resumes_with_the_same_steps_and_timeouts) {
+    const auto release = [&](bool is_new) {
+        return [this, is_new](Text, const Delivery& delivery) {
+            const Workflow flow(delivery);
+            std::string seen = is_new ? flow.step("added", [] { return "new"; }) : "";
+            for (int i = 0; i < 3; ++i) {
+                seen += flow.wait_for_event("reply", 100ms).value_or("-");
+                seen += std::to_string(flow.step("remind", [&] { return ++runs; }));
+            }
+            flow.wait_for_event("deployed");
+            return seen + flow.wait_for_event("reply", 0s).value_or("-");
+        };
+    };
+    const auto id = push("x");
+    work(release(false));
+    ASSERT_TRUE(eventually([&] { return rows("rowq_waits WHERE scope = 'event:deployed'") == 1; }));
+    workers.reset();
+    client->send_event("reply", "late");
+    client->send_event("deployed");
+    EXPECT_TRUE(becomes(id, JobState::due)); // without any worker
+    work(release(true));
+    EXPECT_EQ(value_of(id), "new-1-2-3late");
+}
+
+TEST_P(Workflows, a_sleep_suspends_its_job_even_if_the_handler_catches_everything) {
+    const auto ids = publisher->push_many({"returns", "throws", "goes on"});
+    work([&](Text job, const Delivery& delivery, Tx& tx) {
+        const Workflow flow(delivery);
+        try {
+            flow.sleep("nap", 1h);
+        } catch (...) {
+            if (job == "throws") throw std::runtime_error("wrapped");
+        }
+        if (job == "goes on") flow.step("early", [&] { ++runs; });
+        tx.run("INSERT INTO ledger VALUES ('early')");
+    });
+    for (const auto& id : ids) EXPECT_TRUE(becomes(id, JobState::waiting));
+    EXPECT_EQ(count("attempt = 1 AND errors IS NULL"), 3);
+    EXPECT_EQ(runs + rows("ledger"), 0);
+}
+
+TEST_P(Workflows, a_step_that_fails_leaves_nothing_and_a_redrive_resumes_there) {
+    const auto id = push("x");
+    work([&](Text, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        for (const auto* name : {"first", "second"})
+            flow.step(name, [&](Tx& tx) {
+                tx.run("INSERT INTO ledger VALUES ($1)", std::to_string(++runs));
+                if (runs == 2) throw JobFailure("declined", dead_letter());
+            });
+        expect_error(ErrorCode::invalid_config, "cannot contain", [&] {
+            flow.step("outer", [&] { flow.sleep("inner", 1s); });
+        });
+    });
+    EXPECT_EQ(value_of(id), "dead: declined");
+    admin().redrive({.ids = {id}});
+    EXPECT_EQ(client->result(id, soon).state, done);
+    EXPECT_EQ(
+        session().column("SELECT entry FROM ledger ORDER BY 1"),
+        (std::vector<std::string>{"1", "3"}));
+}
+
+// The job is a member of a group, so this also shows that a member delivered twice counts once.
+TEST_P(WorkflowsOnLeases, a_stale_worker_and_its_successor_continue_with_the_same_value) {
+    std::atomic<int> stale_values = 0, callbacks = 0;
+    publisher->push_many({"plain", "writes"}, {.group = "g"});
+    const auto callback = push("callback", {.after_group = "g"});
+    client->close_group("g");
+    const auto handler = [&](Text job, const Delivery& delivery) {
+        if (job == "callback") return ++callbacks;
+        const auto value = Workflow(delivery).step("charge", [&](Tx& tx) {
+            if (++runs <= 2) gate.wait();
+            if (job == "writes") tx.run("INSERT INTO ledger VALUES ('x')");
+            return delivery.attempt();
+        });
+        if (delivery.attempt() == 1) stale_values += value;
+        return delivery.attempt();
+    };
+    work(handler, 2);
+    ASSERT_TRUE(eventually([&] { return runs == 2; }));
+    session().run("UPDATE jobs SET locked_until = NULL");
+    auto successor = broker();
+    successor.subscribe(table, "q", handler);
+    successor.start();
+    EXPECT_EQ(value_of(callback), "1");
+    gate.open();
+    workers.reset();
+    EXPECT_EQ(stale_values, 2 + 2);
+    EXPECT_EQ(rows("ledger"), 1);
+    EXPECT_EQ(value_of(1) + value_of(2), "22");
+    EXPECT_EQ(callbacks, 1);
+}
+
+TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_needs_it) {
+    rowq::TestDatabase own(database().url());
+    TestBroker testing(own, options());
+    table = create_standard_table(testing);
+    publisher.emplace(testing, table, "q");
+    client.emplace(testing, table);
+    std::string seen;
+    testing.subscribe(table, "q", [&](Text job, const Delivery& delivery) {
+        if (job != "slow") return job;
+        const Workflow flow(delivery);
+        const auto child = flow.step(
+            "push", [&](Tx& tx) { return publisher->push(tx, "c", {.keep_result = 0s}); });
+        flow.sleep("a month", 30 * 24h);
+        for (const auto& parent : flow.parents()) seen += parent.get();
+        return seen += flow.await({child}).at(0).get();
+    });
+    const auto pass_days = [&](int days) {
+        testing.wait_until_quiet(soon);
+        testing.advance(days * 24h);
+        testing.wait_until_quiet(soon);
+    };
+    const auto unneeded = push("u");
+    push("m", {.group = "g"});
+    push("slow", {.after = {push("p")}, .after_group = "g"});
+    client->close_group("g");
+    client->send_event("unheard");
+    for (int week = 0; week < 4; ++week) pass_days(7);
+    expect_error(ErrorCode::not_found, "expired", [&] { return client->result(unneeded); });
+    EXPECT_EQ(seen, "");
+    pass_days(3);
+    EXPECT_EQ(seen, "pmc");
+    for (int i = 0; i < 3; ++i) pass_days(2);
+    EXPECT_EQ(
+        own.run("SELECT scope FROM rowq_promises UNION ALL SELECT scope FROM rowq_waits").size(),
+        0U);
+}
+
+class WorkflowsOnServers : public Workflows {};
+ROWQ_CASES(WorkflowsOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(WorkflowsOnServers, a_parent_may_end_while_its_dependent_is_uncommitted) {
+    const auto parent = push("p", {.delay = 1h});
+    const auto pusher = push("pusher");
+    work([&](Text job, Tx& tx) {
+        if (job != "pusher") return Id(job);
+        auto child = publisher->push(tx, "c", {.keep_result = 1h, .after = {parent}});
+        admin().retry_now({.ids = {parent}});
+        EXPECT_EQ(client->result(parent, soon).state, done);
+        return child;
+    });
+    EXPECT_EQ(value_of(client->result(pusher, soon).get<Id>()), "\"c\"");
+}
+
+TEST_P(WorkflowsOnServers, a_step_takes_one_round_trip) {
+    constexpr int steps = 300;
+    const RelayTo network(database());
+    Broker remote(network.url(), options().use_control_tables(false));
+    remote.subscribe(table, "q", [&](Text, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        flow.step("loads the steps", [] {});
+        const auto before = network.round_trips();
+        for (int i = 0; i < steps; ++i) flow.step("s", [] {});
+        return network.round_trips() - before;
+    });
+    const auto id = push("x");
+    remote.start();
+    EXPECT_LT(
+        client->result(id, soon).get<int>(),
+        steps * 6 / 5); // the rest: polls, and their connections
+}
+
+}} // namespace rowq::test

@@ -59,6 +59,7 @@ protected:
     }
 
     // Runs the jobs that a dry run announces, and returns their payloads. The payload 0 makes a job dead.
+    // Brackets are dropped, for tables whose payloads must be arrays.
     std::string work_with(const Answers& answers, const std::string& options = "") {
         std::ofstream(folder / "rowq.toml") << answered(toml_, answers);
         const auto due = [&] {
@@ -73,7 +74,7 @@ protected:
         const auto announced = due();
         const auto worker = start(
             "exec " + worker_ + options +
-            " --exec 'p=$(cat); echo $p >> ran; [ $p != 0 ] || { seq 500 >&2; exit 65; }' 2> log");
+            " --exec 'p=$(tr -d \"[]\"); echo $p >> ran; [ $p != 0 ] || { seq 500 >&2; exit 65; }' 2> log");
         EXPECT_TRUE(eventually_says("ran", announced));
         worker->signal(SIGTERM);
         EXPECT_EQ(worker->wait().status, 0);
@@ -214,18 +215,20 @@ TEST_P(AdoptOnPostgres, asks_about_tables_that_only_look_plain) {
 
 TEST_P(AdoptOnPostgres, pgmq) {
     id_ = "msg_id";
-    sql("CREATE TABLE t (msg_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, read_ct int NOT NULL DEFAULT 0, enqueued_at {time} NOT NULL DEFAULT now(), vt {time} NOT NULL, message jsonb, headers jsonb);"
-        "CREATE INDEX ON t (vt);INSERT INTO t (message, vt, read_ct) VALUES ('1', {past}, 0), ('2', {future}, 0), ('3', now() + '10 min', 1)");
-    EXPECT_EQ(questions(), (Subjects{"ack", "read_ct", "vt"}));
-    EXPECT_EQ(work_with({{"read_ct", "attempt = { column = 'read_ct', from = 0 }"}}), "1");
+    sql("CREATE TABLE t (msg_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, read_ct int NOT NULL DEFAULT 0, enqueued_at {time} NOT NULL DEFAULT now(), last_read_at {time}, vt {time} NOT NULL, message jsonb, headers jsonb);"
+        "CREATE INDEX ON t (vt);INSERT INTO t (message, vt, read_ct, last_read_at) VALUES ('1', {past}, 0, NULL), ('2', {future}, 0, NULL), ('3', now() + '10 min', 1, now()), ('4', {past}, 1, {past})");
+    EXPECT_EQ(questions(), (Subjects{"ack", "last_read_at", "read_ct", "vt"}));
+    EXPECT_EQ(work_with({{"read_ct", "attempt = { column = 'read_ct', from = 0 }"}}), "14");
     EXPECT_EQ(ids(), "23");
 }
 
 TEST_P(AdoptOnPostgres, graphile_worker) {
-    sql("CREATE TABLE t (id {key}, job_queue_id int, task_id int NOT NULL, payload json NOT NULL DEFAULT '{}', priority smallint NOT NULL DEFAULT 0, run_at {time} NOT NULL DEFAULT now(),"
-        " attempts smallint NOT NULL DEFAULT 0, max_attempts smallint NOT NULL DEFAULT 25, last_error text, created_at {time} NOT NULL DEFAULT now(), updated_at {time} NOT NULL DEFAULT now(),"
-        " key text UNIQUE, locked_at {time}, locked_by text, revision int NOT NULL DEFAULT 0, flags jsonb, is_available boolean NOT NULL GENERATED ALWAYS AS (locked_at IS NULL AND attempts < max_attempts) STORED);"
-        "CREATE INDEX ON t (priority, run_at) WHERE is_available;INSERT INTO t (task_id, payload) SELECT 1, to_json(n) FROM generate_series(1, 5) n;"
+    sql("CREATE TABLE t (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, job_queue_id int, task_id int NOT NULL, payload json NOT NULL DEFAULT '{}', priority smallint NOT NULL DEFAULT 0, run_at {time} NOT NULL DEFAULT now(),"
+        " attempts smallint NOT NULL DEFAULT 0, max_attempts smallint NOT NULL DEFAULT 25 CHECK (max_attempts >= 1), last_error text, created_at {time} NOT NULL DEFAULT now(), updated_at {time} NOT NULL DEFAULT now(),"
+        " key text UNIQUE CHECK (length(key) BETWEEN 1 AND 512), locked_at {time}, locked_by text, revision int NOT NULL DEFAULT 0, flags jsonb, is_available boolean NOT NULL GENERATED ALWAYS AS (locked_at IS NULL AND attempts < max_attempts) STORED);"
+        "CREATE INDEX ON t (priority, run_at) INCLUDE (id, task_id, job_queue_id) WHERE is_available = true;"
+        "CREATE INDEX ON t (priority, run_at) INCLUDE (id, task_id) WHERE is_available = true AND job_queue_id IS NULL;"
+        "ALTER TABLE t ENABLE ROW LEVEL SECURITY;INSERT INTO t (task_id, payload) SELECT 1, to_json(n) FROM generate_series(1, 5) n;"
         "UPDATE t SET run_at = {future} WHERE id = 2;UPDATE t SET locked_at = now(), locked_by = 'w', attempts = 1 WHERE id = 3;UPDATE t SET attempts = 25 WHERE id = 4;UPDATE t SET job_queue_id = 1 WHERE id = 5");
     EXPECT_TRUE(questions().contains("max_attempts"));
     EXPECT_EQ(proposal_.at("preview").at("now").at("count"), 1);
@@ -239,11 +242,14 @@ TEST_P(AdoptOnPostgres, graphile_worker) {
 
 TEST_P(AdoptOnPostgres, que) {
     sql("CREATE TABLE t (priority smallint NOT NULL DEFAULT 100, run_at {time} NOT NULL DEFAULT now(), id {key}, job_class text NOT NULL, error_count int NOT NULL DEFAULT 0,"
-        " last_error_message text CHECK (char_length(last_error_message) <= 500), queue text NOT NULL DEFAULT 'default', last_error_backtrace text, finished_at {time}, expired_at {time},"
-        " args jsonb NOT NULL DEFAULT '[]', data jsonb NOT NULL DEFAULT '{}', job_schema_version int NOT NULL, kwargs jsonb NOT NULL DEFAULT '{}');"
+        " last_error_message text, queue text NOT NULL DEFAULT 'default' CHECK (char_length(queue) <= 100), last_error_backtrace text, finished_at {time}, expired_at {time},"
+        " args jsonb NOT NULL DEFAULT '[]', data jsonb NOT NULL DEFAULT '{}', job_schema_version int NOT NULL, kwargs jsonb NOT NULL DEFAULT '{}',"
+        " CHECK (char_length(last_error_message) <= 500 AND char_length(last_error_backtrace) <= 10000), CHECK (jsonb_typeof(args) = 'array'), CHECK (jsonb_typeof(data) = 'object'),"
+        " CHECK (char_length(CASE job_class WHEN 'Wrapper' THEN args -> 0 ->> 'job_class' ELSE job_class END) <= 200));"
+        "CREATE INDEX ON t USING gin (args jsonb_path_ops);CREATE INDEX ON t USING gin (data jsonb_path_ops);CREATE INDEX ON t USING gin (kwargs jsonb_path_ops);"
         "CREATE INDEX ON t (job_schema_version, queue, priority, run_at, id) WHERE finished_at IS NULL AND expired_at IS NULL");
     EXPECT_TRUE(questions().contains("payload"));
-    sql("INSERT INTO t (job_class, job_schema_version, args) SELECT 'Mail', 2, to_jsonb(n % 6) FROM generate_series(1, 6) n;"
+    sql("INSERT INTO t (job_class, job_schema_version, args) SELECT 'Mail', 2, jsonb_build_array(n % 6) FROM generate_series(1, 6) n;"
         "UPDATE t SET run_at = {future} WHERE id = 2;UPDATE t SET finished_at = now() WHERE id = 3;UPDATE t SET expired_at = now(), error_count = 16 WHERE id = 4;UPDATE t SET queue = 'other' WHERE id = 5");
     EXPECT_TRUE(questions().contains("expired_at"));
     EXPECT_EQ(work_with({}), "10");
@@ -254,19 +260,19 @@ TEST_P(AdoptOnPostgres, que) {
 
 TEST_P(AdoptOnPostgres, django_tasks) {
     id_ = "args_kwargs::text";
-    sql("CREATE TABLE t (id uuid PRIMARY KEY, status varchar(9) NOT NULL, enqueued_at {time} NOT NULL, started_at {time}, finished_at {time}, args_kwargs jsonb NOT NULL, priority int NOT NULL CHECK (priority BETWEEN -100 AND 100),"
+    sql("CREATE TABLE t (id uuid PRIMARY KEY, status varchar(10) NOT NULL, enqueued_at {time} NOT NULL, started_at {time}, finished_at {time}, args_kwargs jsonb NOT NULL, priority int NOT NULL CHECK (priority BETWEEN -100 AND 100),"
         " task_path text NOT NULL, worker_ids jsonb NOT NULL, queue_name varchar(32) NOT NULL, backend_name varchar(32) NOT NULL, run_after {time} NOT NULL, return_value jsonb, exception_class_path text NOT NULL, traceback text NOT NULL);"
-        "CREATE INDEX ON t (status, priority DESC, run_after) WHERE status = 'READY';"
-        "INSERT INTO t SELECT md5(n::text)::uuid, 'READY', now(), NULL, NULL, to_jsonb(n), n, 'app.mail', '[]', 'default', 'default', '9999-01-01', NULL, '', '' FROM generate_series(0, 7) n");
+        "CREATE INDEX ON t (status, priority DESC, run_after, enqueued_at) WHERE status = 'READY';CREATE INDEX ON t (queue_name);CREATE INDEX ON t (backend_name);"
+        "INSERT INTO t SELECT md5(n::text)::uuid, 'READY', now(), NULL, NULL, to_jsonb(n), n, 'app.mail', '[]', 'default', 'default', '9999-01-01 00:00+00', NULL, '', '' FROM generate_series(0, 7) n");
     EXPECT_TRUE(questions().contains("status"));
     sql("UPDATE t SET run_after = {past} WHERE priority = 2;UPDATE t SET run_after = {future} WHERE priority = 3;UPDATE t SET status = 'RUNNING', started_at = {past} WHERE priority = 4;"
-        "UPDATE t SET status = 'SUCCEEDED', finished_at = now() WHERE priority = 5;UPDATE t SET status = 'FAILED', finished_at = now() WHERE priority = 6;UPDATE t SET queue_name = 'other' WHERE priority = 7");
+        "UPDATE t SET status = 'SUCCESSFUL', finished_at = now() WHERE priority = 5;UPDATE t SET status = 'FAILED', finished_at = now() WHERE priority = 6;UPDATE t SET queue_name = 'other' WHERE priority = 7");
     EXPECT_TRUE(questions().contains("run_after"));
     const std::string filter =
         R"~(where = "(\"run_after\" <= CURRENT_TIMESTAMP OR \"run_after\" >= '2900-01-01')")~";
     expect_part(toml_, filter);
     EXPECT_EQ(work_with({{"run_after", filter}}), "210");
-    EXPECT_EQ(ids("status = 'SUCCEEDED' AND started_at <= finished_at"), "12");
+    EXPECT_EQ(ids("status = 'SUCCESSFUL' AND started_at <= finished_at"), "12");
     EXPECT_EQ(ids("status = 'FAILED' AND finished_at IS NOT NULL"), "06");
 }
 
@@ -289,18 +295,23 @@ TEST_P(AdoptOnPostgres, river) {
 }
 
 TEST_P(AdoptOnPostgres, oban) {
-    sql("CREATE TYPE s AS ENUM ('available', 'scheduled', 'executing', 'retryable', 'completed', 'discarded', 'cancelled');"
+    sql("CREATE TYPE s AS ENUM ('available', 'suspended', 'scheduled', 'executing', 'retryable', 'completed', 'discarded', 'cancelled');"
         "CREATE TABLE t (id {key}, state s NOT NULL DEFAULT 'available', queue text NOT NULL DEFAULT 'default', worker text NOT NULL, args jsonb NOT NULL DEFAULT '{}', errors jsonb[] NOT NULL DEFAULT '{}',"
         " attempt int NOT NULL DEFAULT 0, max_attempts int NOT NULL DEFAULT 20, inserted_at timestamp NOT NULL DEFAULT timezone('UTC', now()), scheduled_at timestamp NOT NULL DEFAULT timezone('UTC', now()),"
-        " attempted_at timestamp, completed_at timestamp, attempted_by text[], discarded_at timestamp, priority int NOT NULL DEFAULT 0, tags text[], meta jsonb DEFAULT '{}', cancelled_at timestamp, CHECK (attempt BETWEEN 0 AND max_attempts));"
+        " attempted_at timestamp, completed_at timestamp, attempted_by text[], discarded_at timestamp, priority int NOT NULL DEFAULT 0, tags text[] DEFAULT '{}', meta jsonb DEFAULT '{}', cancelled_at timestamp, CHECK (attempt BETWEEN 0 AND max_attempts),"
+        " CHECK (max_attempts > 0), CHECK (char_length(worker) > 0 AND char_length(worker) < 128), CHECK (char_length(queue) > 0 AND char_length(queue) < 128));"
+        "ALTER TABLE t ADD CHECK (priority >= 0) NOT VALID;"
+        "CREATE INDEX ON t (state, cancelled_at);CREATE INDEX ON t (state, discarded_at);CREATE INDEX ON t USING gin (args);CREATE INDEX ON t USING gin (meta);"
         "CREATE INDEX ON t (state, queue, priority, scheduled_at, id);"
         "INSERT INTO t (worker, state, args) SELECT 'Mail', v, to_jsonb(n) FROM unnest(enum_range(NULL::s)) WITH ORDINALITY AS u(v, n);"
-        "UPDATE t SET scheduled_at = {future} WHERE id = 2;INSERT INTO t (worker, args, queue) VALUES ('Mail', '0', 'default'), ('Mail', '9', 'other')");
+        "UPDATE t SET scheduled_at = {future} WHERE id = 3;UPDATE t SET attempt = 1, attempted_at = {past}, attempted_by = '{node,producer}' WHERE id BETWEEN 4 AND 7;"
+        "UPDATE t SET completed_at = {past} WHERE id = 6;UPDATE t SET discarded_at = {past} WHERE id = 7;UPDATE t SET cancelled_at = {past} WHERE id = 8;"
+        "INSERT INTO t (worker, args, queue) VALUES ('Mail', '0', 'default'), ('Mail', '9', 'other')");
     EXPECT_TRUE(questions().contains("state"));
-    EXPECT_EQ(work_with({}), "140");
-    EXPECT_EQ(ids("state = 'completed' AND attempted_at <= completed_at"), "14");
+    EXPECT_EQ(work_with({}), "150");
+    EXPECT_EQ(ids("state = 'completed' AND attempted_at <= completed_at"), "156");
     EXPECT_EQ(
-        ids("state = 'discarded' AND discarded_at IS NOT NULL AND completed_at IS NULL"), "8");
+        ids("state = 'discarded' AND discarded_at IS NOT NULL AND completed_at IS NULL"), "79");
 }
 
 }} // namespace rowq::test

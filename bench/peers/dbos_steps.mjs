@@ -5,7 +5,9 @@ import { DBOS } from "@dbos-inc/dbos-sdk";
 import { setTimeout } from "node:timers/promises";
 import { Stopwatch } from "./stopwatch.mjs";
 
-const [systemDatabaseUrl, workers, jobs, seconds] = process.argv.slice(2);
+const [url, workers, jobs, seconds] = process.argv.slice(2);
+// DBOS wants a host name. The socket in the URL's query still takes precedence.
+const systemDatabaseUrl = url.replace("@/", "@localhost/");
 const value = "x".repeat(100);
 const workflow = DBOS.registerWorkflow(async () => {
     for (let step = 0; step < 10; ++step) await DBOS.runStep(async () => value, { name: `step ${step}` });

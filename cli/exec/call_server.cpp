@@ -74,7 +74,7 @@ public:
         const bool in_step = !call.at(1).empty();
         const auto name = call.at(2);
         call.erase(call.begin(), call.begin() + 3);
-        auto reply = guarded([&]() -> std::optional<CommandOutput> {
+        auto reply = guarded(*channel, [&]() -> std::optional<CommandOutput> {
             if (name == "progress") return report_progress(call.at(0), call.at(1));
             if (is_batch_)
                 throw std::runtime_error(
@@ -89,14 +89,12 @@ public:
         if (reply) return std::move(*reply);
         channel->send({});
         const auto value = channel->receive(max_call_bytes).at(0); // throws if the step has failed
-        return guarded([&] {
-                   return CommandOutput{0, workflow().store_step(call[0], value)};
-               })
-            .value();
+        return guarded(*channel, [&] { return end_step(call[0], value); }).value();
     }
 
     // Returns the exception that killed the command, if any.
     std::exception_ptr close() {
+        closing_ = true;
         const std::lock_guard no_calls(jobs_mutex_);
         jobs_ = {};
         workflow_.reset();
@@ -106,15 +104,33 @@ public:
 private:
     // The command is killed before it gets a reply, so it never sees a wait return early.
     std::optional<CommandOutput> guarded(
-        const std::function<std::optional<CommandOutput>()>& call) {
+        const CallChannel& channel, const std::function<std::optional<CommandOutput>()>& call) {
         const std::shared_lock in_use(jobs_mutex_);
         try {
             if (!jobs_.empty()) return call();
+        } catch (const Suspended&) {
+            while (waits_for_other_steps(channel))
+                std::this_thread::sleep_for(std::chrono::milliseconds(10));
+            kill_for_current_exception();
         } catch (...) {
-            if (const std::lock_guard lock(mutex_); !thrown_) thrown_ = std::current_exception();
-            kill_switch.kill();
+            kill_for_current_exception();
         }
         return job_is_gone();
+    }
+
+    void kill_for_current_exception() {
+        if (const std::lock_guard lock(mutex_); !thrown_) thrown_ = std::current_exception();
+        kill_switch.kill();
+    }
+
+    // A job begins to wait only when its parallel steps have ended, or it would have to repeat them.
+    bool waits_for_other_steps(const CallChannel& own) {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(steps_, [&](const auto& step) {
+            const auto channel = step.second.lock();
+            return !channel || channel.get() == &own || channel->closed();
+        });
+        return !steps_.empty() && !closing_;
     }
 
     Workflow workflow() {
@@ -143,7 +159,8 @@ private:
             const std::lock_guard lock(mutex_);
             if (const auto other = steps_[name].lock(); other && !other->closed())
                 throw JobFailure(
-                    "two steps run at once under one name: give each its own", dead_letter(), name);
+                    "two steps run at once under one name: give each its own", dead_letter(),
+                    "step " + name);
             steps_[name] = channel;
         }
         auto value = workflow().find_step(name);
@@ -151,9 +168,19 @@ private:
         return CommandOutput{0, std::move(*value)};
     }
 
+    // `rowq step` stops reading at the limit, so the full size of a longer value is unknown.
+    CommandOutput end_step(const std::string& name, const std::string& value) {
+        if (value.size() > max_value_bytes)
+            throw JobFailure(
+                "a step's output exceeds the limit of 1 MiB: print the location of large data instead",
+                dead_letter(), "step " + name);
+        return {0, workflow().store_step(name, value)};
+    }
+
     std::shared_mutex jobs_mutex_;   // held shared during a call
     std::span<const Delivery> jobs_; // empty once closed
     bool is_batch_;
+    std::atomic<bool> closing_ = false;
     std::mutex mutex_; // guards what follows against parallel calls
     std::optional<Workflow> workflow_;
     std::map<std::string, std::weak_ptr<CallChannel>> steps_; // the latest caller of each name

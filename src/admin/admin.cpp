@@ -309,10 +309,6 @@ public:
              store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
             members.push_back(as_text(scope).value_or(""));
         cancel_in_flight(cancel_queued(members), wait);
-        // Reading a promise makes it agree with its job's row.
-        workflow::for_each_page(members, [&](auto page) {
-            static_cast<void>(store_.promises({page.begin(), page.end()}));
-        });
         workflow::resolve_now(store_, {.scopes = {sql::scope::of(sql::scope::group, name)}});
         source_.wake();
         return result_;
@@ -321,19 +317,25 @@ public:
 private:
     // Returns the members that are still unfinished.
     std::vector<Id> cancel_queued(std::span<const std::string> members) {
-        constexpr std::size_t members_per_action = 5'000;
+        constexpr std::size_t members_per_action = 1'000;
         std::vector<Id> skipped;
         while (!members.empty()) {
+            const auto some = members.first(std::min(members.size(), members_per_action));
+            members = members.subspan(some.size());
             workflow::Names jobs;
-            for (const auto& scope : members.first(std::min(members.size(), members_per_action)))
-                jobs.push_back(sql::scope::subject(scope));
-            members = members.subspan(jobs.size());
+            for (const auto& scope : some) jobs.push_back(sql::scope::subject(scope));
             const auto count =
                 BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
             result_.cancelled += count;
-            if (count == std::ssize(jobs)) continue;
-            for (const auto& [job, row] : store_.jobs(jobs)) {
-                if (!is_finished(row.state)) skipped.push_back(row.id);
+            if (count == std::ssize(jobs)) {
+                store_.write(
+                    {store_.bound(sql::cancel_promises(store_.statements(), some, target_.now))});
+                continue;
+            }
+            // Reading a promise makes it agree with its job's row, at one statement each.
+            for (const auto& [scope, promise] : store_.promises({some.begin(), some.end()})) {
+                if (promise.state == ResultState::pending)
+                    skipped.push_back(store_.id_of(sql::scope::subject(scope)));
             }
         }
         return skipped;

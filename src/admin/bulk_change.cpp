@@ -6,6 +6,7 @@
 #include "base/value_conversions.hpp"
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
+#include "sql/explain.hpp"
 
 #include <algorithm>
 #include <array>
@@ -50,6 +51,12 @@ std::int64_t BulkChange::run(const std::vector<Id>& ids) {
 // An id names one job, but not every table has a constraint that ensures it.
 void BulkChange::reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const {
     if (ids.empty()) return;
+    const auto select = sql::select_due_times(view.t, ids); // `check` may take one call per id
+    const auto found = tables_.read(select);
+    std::set<std::optional<Id>> distinct;
+    for (std::size_t i = 0; i < found.rows(); ++i)
+        distinct.insert(query::decode_id(select, found.at(i, 0)));
+    if (distinct.size() == found.rows()) return;
     const auto check = statements_(view).check;
     for (const auto& rows : read_unless_locked(database_, calls_for(ids, {&check, 1}))) {
         std::set<Id> seen;

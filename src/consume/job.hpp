@@ -51,7 +51,7 @@ struct Decision {
 
     // Empty if the job goes back to the queue.
     [[nodiscard]] std::optional<claim::Ending> ending() const noexcept;
-    [[nodiscard]] bool parks() const noexcept { return outcome && outcome->waits(); }
+    [[nodiscard]] bool parks() const noexcept { return due_at == parked_time; }
 };
 
 // What a feature outside the core keeps for one delivery. A job without one costs it nothing.

@@ -58,6 +58,7 @@ private:
 
     [[nodiscard]] std::optional<PushResult> try_single_insert();
     db::Results work(db::Transaction& in);
+    [[nodiscard]] claim::Effects effects(db::Transaction& in) const;
     [[nodiscard]] std::vector<std::string_view> pending_keys() const;
     void observe_windows(db::Transaction& in);
     [[nodiscard]] bool expects_new_keys(db::Transaction& in) const;
@@ -95,6 +96,7 @@ private:
     const bool insert_finds_holders_ =
         keeps_ && !is_mysql_ && !asks_broker_ && !t_.table.fifo() && !options_.push.partition_key;
     std::map<std::string_view, Entry> entries_;
+    std::vector<Id> replaced_;
     std::set<std::pair<Id, bool>> missed_; // the jobs, and their slots, that could not be locked
     std::optional<control::ClaimGuard> guard_; // holds SQLite's file locks until the commit
     int lost_races_ = 0;
@@ -167,6 +169,7 @@ std::optional<PushResult> UniquePush::try_single_insert() {
 db::Results UniquePush::work(db::Transaction& in) {
     entries_.clear();
     missed_.clear();
+    replaced_.clear();
     for (std::size_t i = 0; i < keys_.size(); ++i) {
         auto& entry = entries_.try_emplace(keys_[i], Entry{i}).first->second;
         if (options_.on_conflict == OnConflict::replace) entry.index = i;
@@ -197,15 +200,23 @@ db::Results UniquePush::work(db::Transaction& in) {
                 table_.windows.open,
                 {queue_, std::string(key), rowq::to_string(entry.id.value()), end}));
     }
-    if (transaction_.effects == nullptr) return in.finish(windows);
+    return in.finish(claim::effect_calls(effects(in), std::move(windows)));
+}
+
+claim::Effects UniquePush::effects(db::Transaction& in) const {
+    if (transaction_.effects == nullptr) return {};
     std::vector<PushEffects::Job> inserted;
+    std::vector<Id> kept;
     for (const auto& [key, entry] : entries_) {
-        if (entry.outcome != PushOutcome::duplicate)
+        if (entry.outcome == PushOutcome::duplicate)
+            kept.push_back(entry.id.value());
+        else
             inserted.push_back({entry.index, entry.id.value()});
     }
     std::ranges::sort(inserted, {}, &PushEffects::Job::index);
-    return in.finish(
-        claim::effect_calls(transaction_.effects->effects_for(in, inserted), std::move(windows)));
+    auto all = transaction_.effects->effects_for_existing(in, kept, replaced_);
+    std::ranges::move(transaction_.effects->effects_for(in, inserted), std::back_inserter(all));
+    return all;
 }
 
 std::vector<std::string_view> UniquePush::pending_keys() const {
@@ -377,6 +388,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
                 slot = !job->ending && options_.on_conflict == OnConflict::replace ? 2 : 1;
             } else if (options_.on_conflict == OnConflict::replace) {
                 changes.push_back(query::bind(table_.jobs.remove, {.id = job->id}));
+                replaced_.push_back(job->id);
                 entry.outcome = PushOutcome::replaced;
             } else {
                 entry.id = job->id;

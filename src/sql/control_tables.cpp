@@ -99,7 +99,7 @@ std::vector<Migration> ControlSql::migrations() const {
              "ordinal bigint NOT NULL", "job_group" + key, "queue text", "kind text",
              "dead_letter text", "PRIMARY KEY (scope, name, table_name)"},
             {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
-             {"check_us", "(check_us)", ""}}));
+             {"check_us", "(table_name, check_us)", ""}}));
     add(waits_table,
         create_indexed(
             waits_table,
@@ -108,8 +108,8 @@ std::vector<Migration> ControlSql::migrations() const {
              "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL",
              "PRIMARY KEY (job_id, scope, relation, table_name)"},
             {{"scope", "(scope)", ""},
-             {"ticket", "(ticket)", "ticket > 0"},
-             {"check_us", "(check_us)", ""}}));
+             {"ticket", "(table_name, ticket)", "ticket > 0"},
+             {"check_us", "(table_name, check_us)", ""}}));
     return steps;
 }
 

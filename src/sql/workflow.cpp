@@ -59,8 +59,10 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
         promises_, promise, 2,
         std::vector<std::string>{"state", "value", "changed_us", "check_us", "dead_letter"},
         fmt::format(
-            "({}.dead_letter = {}) IS NOT TRUE", promises_table,
-            control_.pick("excluded.queue", "VALUES(queue)", "excluded.queue")));
+            "({}.dead_letter = {} IS NULL) IS NOT TRUE", promises_table,
+            control_.pick(
+                "excluded.queue AND excluded.dead_letter", "VALUES(queue) AND VALUES(dead_letter)",
+                "excluded.queue AND excluded.dead_letter")));
     add_waits = inserts(waits_, wait, 3, {});
     replace_waits = inserts(waits_, wait, 3, Names(wait).subspan(3));
 }
@@ -174,18 +176,18 @@ Sql WorkflowSql::waits_where(const Sql& condition) const {
 
 Sql WorkflowSql::where_key(const Promise& promise) const {
     return where(
-        {"scope = " + Sql::value(promise.scope), "name = " + Sql::value(promise.name), table_key_});
+        {"scope = " + Sql::value(promise.scope), "name = " + Sql::value(promise.name), key_end_});
 }
 
 Sql WorkflowSql::where_key(const Wait& wait) const {
     return where(
         {"job_id = " + Sql::value(wait.job), "scope = " + Sql::value(wait.scope),
-         "relation = " + std::to_string(static_cast<int>(wait.relation)), table_key_});
+         "relation = " + std::to_string(static_cast<int>(wait.relation)), key_end_});
 }
 
 Statement WorkflowSql::select_promises(Names scopes, bool with_values, Lock lock) const {
     Sql condition = is_named_in("scope", scopes);
-    if (lock != Lock::none) condition << " AND name = '' AND " << table_key_; // locks no gap
+    if (lock != Lock::none) condition << " AND name = '' AND " << key_end_; // locks no gap
     Sql text = promises_where(condition, with_values, "PRIMARY");
     if (lock == Lock::against_deletion) text << control_.pick(" FOR KEY SHARE", "", "");
     if (lock == Lock::shared) text << control_.pick(" FOR SHARE", " LOCK IN SHARE MODE", "");
@@ -225,7 +227,7 @@ Statement WorkflowSql::count_members(const std::string& group) const {
 
 Statement WorkflowSql::promises_to_check(Timestamp now, std::size_t limit) const {
     return t_.statement(
-        promises_where("check_us <= " + time_value(now)) + " ORDER BY check_us" +
+        promises_where(table_key_ + " AND check_us <= " + time_value(now)) + " ORDER BY check_us" +
         limited_to(limit));
 }
 
@@ -271,19 +273,19 @@ Statement WorkflowSql::needed_scopes(Names scopes) const {
 Statement WorkflowSql::parked_jobs(std::int64_t ticket, std::size_t limit) const {
     return t_.statement(
         "SELECT ticket, job_id FROM " + waits_ +
-        where({"ticket > 0", "ticket <= " + Sql::value(ticket), in_table_}) +
+        where({"ticket > 0", "ticket <= " + Sql::value(ticket), table_key_}) +
         " ORDER BY ticket DESC" + limited_to(limit));
 }
 
 Statement WorkflowSql::next_wait_check() const {
     return t_.statement(
-        "SELECT check_us FROM " + waits_ + where({in_table_}) + " ORDER BY check_us LIMIT 1");
+        "SELECT check_us FROM " + waits_ + where({table_key_}) + " ORDER BY check_us LIMIT 1");
 }
 
 Statement WorkflowSql::waits_to_check(Timestamp now, std::size_t limit) const {
     return t_.statement(
-        waits_where("check_us <= " + time_value(now)) + " ORDER BY check_us DESC" +
-        limited_to(limit));
+        waits_where(table_key_ + " AND check_us <= " + time_value(now)) +
+        " ORDER BY check_us DESC" + limited_to(limit));
 }
 
 Statement WorkflowSql::end_waits(const std::string& job, Timestamp check_at) const {

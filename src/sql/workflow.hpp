@@ -90,6 +90,8 @@ public:
 
     // The condition that a row of either control table belongs to the job table. Selects no index.
     [[nodiscard]] const std::string& in_table() const noexcept { return in_table_; }
+    // The same, for the indexes on check_us and ticket, which begin with it.
+    [[nodiscard]] const std::string& table_key() const noexcept { return table_key_; }
     // "SELECT .. WHERE ..", for read_promises() and read_waits(). Errors are selected in any case.
     [[nodiscard]] Sql promises_where(
         const Sql& condition, bool with_values = false, std::string_view index = {}) const;
@@ -157,6 +159,9 @@ private:
     const std::string waits_ = control_.qualified(waits_table);
     const std::string table_key_ = "table_name = " + control_.job_table_key();
     const std::string in_table_ = "(" + table_key_ + ") IS TRUE";
+    // Ends a primary key. Without statistics, PostgreSQL might take table_key_ to another index.
+    const std::string key_end_ =
+        control_.pick(in_table_.c_str(), table_key_.c_str(), table_key_.c_str());
 };
 
 } // namespace rowq::detail::sql

@@ -1,4 +1,4 @@
-// The queries by which rowq::Admin reads rowq_promises and rowq_waits.
+// The statements of rowq::Admin on rowq_promises and rowq_waits.
 #pragma once
 
 #include "sql/workflow.hpp"
@@ -10,6 +10,10 @@ namespace rowq::detail::sql {
     const WorkflowSql& w, const std::string& after, bool only_open, std::size_t limit);
 // Selects the scopes of a group's members that are pending or may have been redriven, newest first.
 [[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
+
+// Resolves those of these promises that are pending, after their jobs have been cancelled.
+[[nodiscard]] Statement cancel_promises(
+    const WorkflowSql& w, WorkflowSql::Names scopes, Timestamp now);
 
 // Selects a job's steps, newest first: the name, the beginning of the value, whether there is a
 // value, and the time in microseconds.

@@ -51,7 +51,12 @@ public:
         }
         Effects effects;
         for (const auto& group : groups) join_group(in, group);
-        const auto known = hold_parents(in, {parents.begin(), parents.end()});
+        const auto known = hold(in, {parents.begin(), parents.end()});
+        for (const auto& one : parents) {
+            if (!known.contains(one) ||
+                (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
+                store_->reject_unknown(one);
+        }
         for_each_page(dependents, [&](auto page) { // left by earlier jobs with these ids
             for (const auto& wait :
                  WorkflowSql::read_waits(store_->read(in, sql_.waits_of(page, false))))
@@ -60,6 +65,29 @@ public:
         for (const auto& job : jobs) add_promise(job, effects);
         for (const auto& job : jobs) add_waits(job, known, effects);
         if (pusher_) link_to_pusher(*pusher_, jobs, effects);
+        return effects;
+    }
+
+    // A replacement takes the place of a member. A job from outside cannot stand in for one.
+    claim::Effects effects_for_existing(
+        db::Transaction& in, std::span<const Id> kept, std::span<const Id> replaced) override {
+        const auto& group = plans_.front().marker.group;
+        if (group.empty()) return {};
+        Names scopes;
+        for (const auto& id : kept) scopes.push_back(scope::of(scope::job, store_->key_of(id)));
+        auto known = hold(in, scopes);
+        for (const auto& one : scopes) {
+            if (known[one].group != group)
+                store_->reject(fmt::format(
+                    "job {} has this unique key but is not a member of the job group \"{}\", which would "
+                    "not wait for it: put the group's name into the key",
+                    scope::subject(one), group));
+        }
+        Effects effects;
+        for (const auto& id : replaced)
+            effects.push_back(store_->bound(sql_.leave_group(
+                {.scope = scope::of(scope::job, store_->key_of(id)), .group = group},
+                store_->now())));
         return effects;
     }
 
@@ -137,16 +165,41 @@ private:
         const auto found = WorkflowSql::read_promises(in.run(claim::effect_calls(calls))[1]);
         const auto state = found.empty() ? ResultState::deleted : found.front().state;
         if (state == ResultState::pending) return;
-        const auto pending = sql_.sample_members(name, std::array{ResultState::pending}, 1);
-        if (state == ResultState::done && store_->read(in, pending).rows() > 0) return;
+        if (state == ResultState::done && has_unfinished_member(in, name)) return;
         store_->reject(fmt::format(
             "the job group \"{}\" is {}, and takes no more members: use a new name", name,
             state == ResultState::cancelled ? "cancelled" : "complete"));
     }
 
+    // The promise of a redriven member may still say that it is dead. On a server, the broker reads the
+    // jobs, because an application's client cannot send a list of ids.
+    [[nodiscard]] bool has_unfinished_member(db::Transaction& in, const std::string& group) const {
+        if (store_->read(in, sql_.sample_members(group, std::array{ResultState::pending}, 1))
+                .rows() > 0)
+            return true;
+        bool found = false;
+        for_each_page(
+            WorkflowSql::read_promises(store_->read(in, store_->select_revivable_members(group))),
+            [&](auto page) {
+                std::vector<Id> ids;
+                for (const auto& one : page)
+                    ids.push_back(store_->id_of(scope::subject(one.scope)));
+                const auto select = sql_.select_jobs(ids);
+                const auto rows = store_->read_jobs(
+                    store_->database()->pool() != nullptr ? store_->read(select)
+                                                          : store_->read(in, select));
+                for (const auto& one : page) {
+                    const auto row = rows.find(scope::subject(one.scope));
+                    found |= row != rows.end() && !is_finished(row->second.state) &&
+                             (one.dead_letter.empty() || row->second.queue != one.dead_letter);
+                }
+            });
+        return found;
+    }
+
     // Keeps retention away until the commit. On MySQL, the second read takes the locks, and also sees
     // the parents that are newer than the caller's snapshot.
-    [[nodiscard]] Promises hold_parents(db::Transaction& in, Names scopes) const {
+    [[nodiscard]] Promises hold(db::Transaction& in, Names scopes) const {
         Promises known;
         const auto read = [&](WorkflowSql::Lock lock) {
             for_each_page(scopes, [&](auto page) {
@@ -161,11 +214,6 @@ private:
             return known.contains(one) && known.at(one).state == ResultState::pending;
         });
         if (!sql_.table().dialect.returns_rows()) read(WorkflowSql::Lock::shared);
-        for (const auto& one : scopes) {
-            if (!known.contains(one) ||
-                (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
-                store_->reject_unknown(one);
-        }
         return known;
     }
 

@@ -42,13 +42,14 @@ public:
                 hints.jobs.insert(as_text(job).value_or(""));
         });
         for_each_page(Names(hints.jobs.begin(), hints.jobs.end()), [&](auto page) {
-            apply(plan({page.begin(), page.end()}));
+            apply_or_isolate(plan({page.begin(), page.end()}));
         });
     }
 
     std::size_t changes = 0;
-    Hints consequences;           // the promises of the jobs that have died or were revived
-    std::set<std::string> locked; // jobs that were skipped
+    Hints consequences;             // the promises of the jobs that have died or were revived
+    std::set<std::string> locked;   // jobs that were skipped
+    std::optional<Error> rejection; // of the change to one job
 
 private:
     struct Action {
@@ -82,14 +83,58 @@ private:
         }
         const auto outcomes = store_.outcomes(scopes);
         Plan planned;
+        Names revived;
+        complete_groups_.clear();
         for (const auto& [job, row] : store_.jobs(parked)) {
             const auto its = waits.find(job);
             if (its == waits.end()) continue;
             auto verdict = judge(its->second, outcomes, store_.now());
-            if (action_for(row, verdict) != Action())
+            const auto action = action_for(row, verdict);
+            if (action.revives) revived.push_back(scope::of(scope::job, job));
+            if (action.wakes && !are_groups_complete(its->second, outcomes))
+                locked.insert(job);
+            else if (action != Action())
                 planned[job] = {std::move(verdict), its->second.front()};
         }
+        omit_members_of_cancelled_groups(revived, planned);
         return planned;
+    }
+
+    // A member that the confirmation has waited for may have failed since `outcomes` were read.
+    [[nodiscard]] bool are_groups_complete(std::span<const Wait> waits, const Promises& outcomes) {
+        return std::ranges::all_of(waits, [&](const Wait& wait) {
+            if (!wait.scope.starts_with(scope::group) || !outcomes.contains(wait.scope))
+                return true;
+            const auto [known, is_new] = complete_groups_.try_emplace(wait.scope);
+            if (is_new)
+                known->second = store_.confirm_complete(scope::subject(wait.scope)) &&
+                                store_.outcomes({wait.scope})[wait.scope].state ==
+                                    outcomes.at(wait.scope).state;
+            return known->second;
+        });
+    }
+
+    void omit_members_of_cancelled_groups(const Names& job_scopes, Plan& planned) {
+        const auto members = store_.promises(job_scopes);
+        Names scopes;
+        for (const auto& one : members) scopes.push_back(scope::of(scope::group, one.second.group));
+        auto groups = store_.promises(scopes);
+        for (const auto& [name, member] : members) {
+            if (groups[scope::of(scope::group, member.group)].state == ResultState::cancelled)
+                planned.erase(scope::subject(name));
+        }
+    }
+
+    // A trigger or a constraint may reject the change to one job, which must not hold up the others.
+    void apply_or_isolate(const Plan& planned) try { apply(planned); } catch (const Error& error) {
+        if (control::is_outage(error) || control::is_unavailable(error)) throw;
+        if (planned.size() == 1) {
+            rejection = error.at("", "", store_.id_of(planned.begin()->first));
+            return;
+        }
+        const auto middle = std::next(planned.begin(), std::ssize(planned) / 2);
+        apply_or_isolate({planned.begin(), middle});
+        apply_or_isolate({middle, planned.end()});
     }
 
     // Under the lock of the job's row, an unchanged ticket proves that the verdict is on this wait.
@@ -101,7 +146,7 @@ private:
         const Effects reads{
             store_.bound(sql_.select_jobs(ids, WorkflowSql::Lock::exclusive_or_skip)),
             store_.bound(sql_.waits_of(jobs, true))};
-        std::set<std::string> queues;
+        std::set<std::string> queues, changed;
         store_.transact_briefly([&](db::Transaction& in) {
             const auto results = in.run(claim::effect_calls(reads));
             const auto rows = store_.read_jobs(results[0]);
@@ -120,10 +165,11 @@ private:
                 if (action.dooms || action.revives)
                     ended_or_revived.push_back(scope::of(scope::job, job));
                 if (action.wakes || action.dooms) queues.insert(rows.at(job).queue);
-                if (action != Action()) ++changes;
+                if (action != Action()) changed.insert(job);
             }
             return in.finish(claim::effect_calls(effects));
         });
+        changes += changed.size();
         for (const auto& queue : queues) store_.wake(queue);
         for (const auto& [name, promise] : store_.promises(ended_or_revived)) {
             consequences.scopes.insert(name);
@@ -152,6 +198,7 @@ private:
 
     Store& store_;
     const WorkflowSql& sql_;
+    std::map<std::string, bool> complete_groups_; // within one plan
 };
 
 } // namespace
@@ -218,12 +265,15 @@ bool Resolver::attempt(std::string_view action, const std::function<void()>& wor
     work();
     return true;
 } catch (const Error& error) {
-    if (control::is_outage(error)) return false;
+    if (!control::is_outage(error)) warn_once(action, error);
+    return false;
+}
+
+void Resolver::warn_once(std::string_view action, const Error& error) {
     std::unique_lock lock(mutex_);
-    if (!failing_.insert(action).second) return false;
+    if (!failing_.insert(action).second) return;
     lock.unlock();
     callbacks_.warn(fmt::format("cannot {}: {}", action, error.what()));
-    return false;
 }
 
 // After a pass that changed nothing, hints gather for a while. That bounds the load of a large group,
@@ -263,6 +313,7 @@ void Resolver::follow(Hints hints) {
     pass.run(std::move(hints));
     changes_ += pass.changes;
     locked_.merge(pass.locked);
+    if (pass.rejection) warn_once("wake a waiting job", *pass.rejection);
     if (!pass.consequences.empty()) hint(std::move(pass.consequences));
 }
 

@@ -56,6 +56,7 @@ private:
     [[nodiscard]] bool is_usable(Time now);
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
+    void warn_once(std::string_view action, const Error& error);
     [[nodiscard]] Time resolve_due(Time now);
     void follow(Hints hints);
     bool check_timeouts();

@@ -42,7 +42,7 @@ ResultState result_state(claim::Ending ending) {
 thread_local const Run* Run::running_step_ = nullptr;
 
 Run::Run(std::shared_ptr<const RunContext> context, const Content& job, Marker marker)
-    : context_(std::move(context)), id_(job.id), marker_(std::move(marker)) {}
+    : context_(std::move(context)), id_(job.id), queue_(job.queue), marker_(std::move(marker)) {}
 
 std::optional<Id> Run::in_step(std::string_view table) {
     if (running_step_ == nullptr || running_step_->store_.described().name() != table)
@@ -85,7 +85,7 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
         .changed_at = now,
         .keep = *marker_.keep_result,
         .check_at = now + *marker_.keep_result,
-        .queue = context_->queue};
+        .queue = queue_};
     if (result.state == ResultState::done)
         result.value = std::move(result_);
     else
@@ -110,6 +110,11 @@ void Run::set_result(std::string value) {
 }
 
 std::vector<JobResult> Run::parents() {
+    if (marker_.has_parents && parents_.empty())
+        store_.reject(
+            "the job's parents are unknown, because it was copied or moved, or rowq_waits has "
+            "lost its rows: push it again",
+            ErrorCode::not_found);
     Names jobs;
     for (const auto& wait : parents_) {
         if (wait.scope.starts_with(scope::job)) jobs.push_back(wait.scope);

@@ -10,7 +10,6 @@ namespace rowq::detail::workflow {
 struct RunContext {
     std::shared_ptr<Store> store;
     std::shared_ptr<Resolver> resolver;
-    std::string queue;
     std::string dead_letter;
     bool has_batches;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
@@ -69,6 +68,7 @@ private:
     Store& store_ = *context_->store;
     const Id id_;
     const std::string key_ = rowq::to_string(id_);
+    const std::string queue_;
     const Marker marker_;
 
     // Set by prepare(), before the handler runs.

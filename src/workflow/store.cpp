@@ -378,6 +378,23 @@ std::optional<Promise> Store::member_in_the_way(const std::string& group) {
     }
 }
 
+sql::Statement Store::select_revivable_members(const std::string& group) {
+    return statements().sample_members(
+        group, std::array{ResultState::dead, ResultState::cancelled}, INT32_MAX);
+}
+
+// A push locks the group's row before it looks for a pending member. So if the row is free now, each
+// push that found one has ended, and a later one finds none.
+bool Store::confirm_complete(const std::string& group) {
+    const auto lock = statements().select_promises(
+        Names{scope::of(scope::group, group)}, false, WorkflowSql::Lock::exclusive_or_skip);
+    if (read(lock).rows() == 0) return false;
+    auto members = WorkflowSql::read_promises(read(select_revivable_members(group)));
+    reconcile(members);
+    if (auto other = member_in_the_way(group)) members.push_back(std::move(*other));
+    return std::ranges::count(members, ResultState::pending, &Promise::state) == 0;
+}
+
 Promises Store::outcomes(const Names& scopes) {
     auto found = promises(scopes);
     for (auto& [name, group] : found) {

@@ -133,6 +133,10 @@ public:
     // Like promises(), but a group is `pending` until it is complete, and `done` only if it has
     // succeeded. Otherwise its value says why not.
     [[nodiscard]] Promises outcomes(const Names& scopes);
+    // Checks a group that outcomes() has found complete for what a sample cannot show: a member whose
+    // push has yet to commit, or one of many dead members that was redriven.
+    [[nodiscard]] bool confirm_complete(const std::string& group);
+    [[nodiscard]] sql::Statement select_revivable_members(const std::string& group);
     // Corrects promises by their jobs' rows. Returns true if the stored ones have changed.
     bool reconcile(std::span<Promise> promises, bool with_values = false);
 

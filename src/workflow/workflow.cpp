@@ -50,7 +50,7 @@ public:
         if (!dead_letter.empty() && !config.table.moves_dead_letters_to_queue())
             table.resolver->add_dead_letter_table(dead_letter);
         const auto context = std::make_shared<const RunContext>(RunContext{
-            table.store, table.resolver, config.queue, dead_letter, bool(config.handler.call_batch),
+            table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); }});
         return [context](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
@@ -106,7 +106,7 @@ Run* run_of(const Delivery& delivery) noexcept {
 }
 
 // Calls `is_done` until it returns true or the time is up. Once the database has answered, the wait
-// outlasts an outage.
+// outlasts an outage. A slow call, as for thousands of jobs, earns a longer pause.
 void poll_until(
     std::chrono::milliseconds timeout, const std::stop_token& stop,
     const std::function<bool()>& is_done) {
@@ -117,10 +117,13 @@ void poll_until(
     std::mutex mutex;
     std::unique_lock lock(mutex);
     std::condition_variable_any stopped;
+    auto asked_at = start;
     for (bool done = is_done(); !done && Steady::now() < deadline && !stop.stop_requested();) {
-        const auto pause = std::clamp<Steady::duration>((Steady::now() - start) / 4, 2ms, 200ms);
+        const auto pause = std::clamp<Steady::duration>((Steady::now() - start) / 4, 2ms, 200ms) +
+                           std::min<Steady::duration>(4 * (Steady::now() - asked_at), 2s);
         stopped.wait_until(
             lock, stop, std::min(Steady::now() + pause, deadline), [] { return false; });
+        asked_at = Steady::now();
         try {
             done = is_done();
         } catch (const Error& error) {

@@ -79,6 +79,8 @@ TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
         rowq step flaky -- sh -c 'echo flaky >>ran; exit $((ROWQ_ATTEMPT == 1 ? 42 : 0))' || exit
         rowq job progress 1/2 halfway || exit
         who=$(timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses' | cat)
+        rowq step slow -- sh -c 'echo slow >>ran; sleep 1' &
+        until grep -q slow ran; do sleep 0.05; done
         rowq job sleep nap 200ms; echo $? >>statuses
         rowq job wait-for-event never --timeout 200ms
         echo " $? $who $ROWQ_ATTEMPT"; echo end >>ran)sh";
@@ -95,7 +97,7 @@ TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
     expect_exit(0, "rowq event send approved eve", "sent before");
     worker = start_script_worker(options);
     EXPECT_EQ(expect_exit(0, await_result + job), "1_[-v]2_[-v] 75 ada 2\n");
-    EXPECT_EQ(lines("ran"), (Lines{"parallel", "parallel", "flaky", "flaky", "end"}));
+    EXPECT_EQ(lines("ran"), (Lines{"parallel", "parallel", "flaky", "flaky", "slow", "end"}));
     EXPECT_EQ(run("sort -u statuses; grep -c 'snooze\\|failed' log").out, "0\n1\n");
 }
 

@@ -122,8 +122,9 @@ TEST_P(WorkflowOperating, no_action_runs_a_waiting_job_early) {
 
 TEST_P(WorkflowOperating, cancelling_a_group_ends_its_running_and_queued_members) {
     create();
-    const auto members =
-        publisher().push_many(std::vector<std::string>(600, "hang"), {.group = "g"});
+    const std::int64_t size = lease() ? 1'100 : 20; // more than one batch
+    const auto members = publisher().push_many(
+        std::vector<std::string>(static_cast<std::size_t>(size), "hang"), {.group = "g"});
     const Id success = push("s", {.after_group = "g"});
     const Id completion = push("c", {.after_group = "g", .run_anyway = true});
     start_workers();
@@ -133,12 +134,12 @@ TEST_P(WorkflowOperating, cancelling_a_group_ends_its_running_and_queued_members
     EXPECT_EQ(why(success).code, "waiting_for_group");
     EXPECT_TRUE(admin().show_group("g").value().graph.truncated);
 
-    EXPECT_EQ(admin().cancel_group("g", soon).cancelled, 600);
+    EXPECT_EQ(admin().cancel_group("g", soon).cancelled, size);
     EXPECT_EQ(client().result(completion, soon).state, ResultState::done);
     EXPECT_EQ(client().result(success, soon).state, ResultState::dead);
     EXPECT_EQ(admin().cancel_group("g").cancelled, 0);
     const auto group = admin().groups().groups.at(0);
-    EXPECT_TRUE(group.cancelled && group.complete() && group.failed == 600);
+    EXPECT_TRUE(group.cancelled && group.complete() && group.failed == size);
     EXPECT_EQ(error_of([&] { admin().cancel_group("x"); }).value().code(), ErrorCode::not_found);
 }
 

@@ -77,6 +77,16 @@ protected:
             "{}: {}{}", rowq::to_string(result.state), result.error,
             result.state == pending ? recorder->troubles() : ""));
     }
+    // A slow machine gets more time for as long as jobs keep starting.
+    [[nodiscard]] std::vector<JobResult> results_of(const std::vector<Id>& ids) {
+        for (;;) {
+            const auto started = recorder->count(Event::Kind::started);
+            auto results = client->results(ids, soon);
+            if (std::ranges::count(results, pending, &JobResult::state) == 0 ||
+                recorder->count(Event::Kind::started) == started)
+                return results;
+        }
+    }
     [[nodiscard]] bool becomes(const Id& id, JobState state) {
         return eventually(
             soon,
@@ -134,7 +144,7 @@ TEST_P(Workflows, a_thousand_results_of_batches_all_arrive) {
     const auto value_for = [](Text job) {
         return job + std::string(std::stoi(job) < scaled(60) ? 300'000 : 0, '\0');
     };
-    auto waiting = std::async([&] { return client->results(ids, 2 * soon); });
+    auto waiting = std::async([&] { return results_of(ids); });
     work(
         [&](std::span<const std::string> jobs, std::span<const Delivery> deliveries) {
             for (std::size_t i = 0; i < jobs.size(); ++i)
@@ -156,8 +166,7 @@ TEST_P(Workflows, a_thousand_diamonds_each_join_once) {
     for (std::size_t i = 0; i < ids.size(); i += 2)
         joins.push_back({"j", {.after = {ids[i + 1], ids[i]}}});
     work_on_graphs(8);
-    const auto results =
-        client->results(publisher->push_many(joins, {.keep_result = 1h}), 4 * soon);
+    const auto results = results_of(publisher->push_many(joins, {.keep_result = 1h}));
     for (std::size_t i = 0; i < results.size(); ++i)
         ASSERT_EQ(results[i].value, fmt::format("j(r({0}))(l({0}))", i));
     EXPECT_EQ(runs, 4 * scaled(1'000));
@@ -256,6 +265,58 @@ TEST_P(WorkflowsOnLeases, a_failed_member_stops_only_the_callback_for_success) {
     EXPECT_TRUE(eventually([&] { return value_of(success) == "s(ok)(bad)"; }));
 }
 
+TEST_P(WorkflowsOnLeases, a_group_knows_of_one_redriven_member_among_many_dead_ones) {
+    const auto members = push_numbers(10, {.group = "g"});
+    client->close_group("g");
+    work([&](Text job) {
+        if (broken) return dead_letter();
+        if (job == "0" && gate.wait()) push("added", {.group = "g"});
+        return ack();
+    });
+    ASSERT_EQ(client->group("g", soon).failed, 10);
+    broken = false;
+    admin().redrive({.ids = {members[0]}});
+    const auto callback = push("c", {.after_group = "g", .run_anyway = true});
+    EXPECT_EQ(count("retry_after > " + instant_from_now(database(), 600)), 1);
+    gate.open();
+    EXPECT_EQ(client->result(callback, soon).state, done);
+    EXPECT_EQ(client->group("g").done, 2);
+}
+
+TEST_P(WorkflowsOnLeases, a_group_that_was_cancelled_has_no_member_revived) {
+    const auto parent = push("bad"), member = push("m", {.after = {parent}, .group = "g"});
+    const auto other = push("o", {.after = {parent}});
+    work_on_graphs();
+    ASSERT_TRUE(becomes(member, JobState::dead));
+    admin().cancel_group("g");
+    broken = false;
+    admin().redrive({.ids = {parent}});
+    EXPECT_TRUE(eventually([&] { return value_of(other) == "o(bad)"; }));
+    EXPECT_EQ(client->result(member).state, dead);
+}
+
+TEST_P(WorkflowsOnLeases, a_group_loses_a_replaced_member_and_refuses_a_foreign_duplicate) {
+    publisher->push_unique("plain", "x");
+    expect_error(ErrorCode::invalid_config, "not a member", [&] {
+        return publisher->push_unique("plain", "x", {.push = {.group = "g"}});
+    });
+    for (const auto policy : {OnConflict::keep, OnConflict::keep, OnConflict::replace})
+        publisher->push_unique("k", "x", {.on_conflict = policy, .push = {.group = "g"}});
+    EXPECT_EQ(client->group_results("g").size(), 1U);
+}
+
+TEST_P(WorkflowsOnLeases, a_job_that_cannot_be_woken_holds_up_no_other) {
+    const auto children = push_numbers(3, {.keep_result = 1h, .after = {push("p")}});
+    session().run(
+        sqlite()
+            ? "CREATE TRIGGER hold BEFORE UPDATE ON jobs WHEN old.id = 2 BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE jobs ADD CHECK (payload <> '0' OR retry_after > '2100-01-01')");
+    work_on_graphs();
+    EXPECT_EQ(value_of(children[2]), "2(p)");
+    EXPECT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::warning, "cannot wake"); }));
+}
+
 TEST_P(WorkflowsOnLeases, a_dead_letter_stays_dead_when_its_new_queue_is_consumed) {
     const auto parent = push("p"), child = push("c", {.after = {parent}});
     workers.emplace(broker());
@@ -333,7 +394,8 @@ TEST_P(Workflows, a_hundred_parents_await_their_children_with_one_worker_and_one
             return flow.await({child}).at(0).get();
         },
         1);
-    for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(value_of(ids[i]), fmt::format("c{}", i));
+    const auto results = results_of(ids);
+    for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(results[i].value, fmt::format("c{}", i));
     EXPECT_EQ(runs, scaled(100));
 }
 
@@ -349,7 +411,7 @@ TEST_P(Workflows, a_thousand_events_arrive_between_the_check_and_the_wait) {
             }
         },
         8);
-    const auto results = client->results(ids, 4 * soon);
+    const auto results = results_of(ids);
     for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(results[i].value, fmt::format("v{}", i));
     EXPECT_FALSE(client->send_event("0", "second"));
 }
@@ -500,6 +562,24 @@ TEST_P(WorkflowsOnServers, a_parent_may_end_while_its_dependent_is_uncommitted) 
         return child;
     });
     EXPECT_EQ(value_of(client->result(pusher, soon).get<Id>()), "\"c\"");
+}
+
+TEST_P(WorkflowsOnServers, a_group_is_not_complete_while_a_new_member_is_uncommitted) {
+    const auto first = push("first", {.delay = 1h, .group = "g"});
+    const auto callback = push("callback", {.after_group = "g"}),
+               follower = push("f", {.after = {first}});
+    client->close_group("g");
+    const auto outsider = push("outsider");
+    work([&](Text job, const Delivery& delivery, Tx& tx) {
+        if (job == "outsider") {
+            publisher->push(tx, "late", {.group = "g"});
+            admin().retry_now({.ids = {first}});
+            EXPECT_EQ(client->result(follower, soon).state, done);
+            EXPECT_EQ(client->result(callback, 200ms).state, pending);
+        }
+        return Workflow(delivery).parents().size();
+    });
+    EXPECT_EQ(value_of(outsider) + value_of(callback), "02");
 }
 
 TEST_P(WorkflowsOnServers, a_step_takes_one_round_trip) {

@@ -50,6 +50,17 @@ class Privileges:
         self.assertIn("checks:", report)
         self.assertNotIn("missing_privileges", report)
 
+    def test_workflows_need_only_reading(self):
+        self.rowq("worker", "push", "parent", "--group", "g")
+        self.rowq("worker", "push", "dependent", "--after", "1")
+        self.rowq("operator", "cancel", "1")
+        self.assertEqual(self.rowq_json("viewer", "group", "ls")[0]["failed"], 1)
+        self.assertTrue(self.rowq_json("viewer", "show", "2")[0]["workflow"]["waits"][0]["failed"])
+        self.assert_refused("viewer", "group", "cancel", "g")
+        self.sql(f"REVOKE SELECT ON rowq_promises FROM {self.name}_viewer")
+        self.assertNotIn("workflow", self.rowq_json("viewer", "show", "2")[0])
+        self.assertIn("cannot be read", self.rowq("viewer", "explain", "2").stdout)
+
     def test_roles_are_limited(self):
         self.rowq("publisher", "push", "secret")
         self.assert_refused("publisher", "show", "1")

@@ -19,6 +19,7 @@ import * as jobs from './pages/jobs.js';
 import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
+import { centreGraph } from './workflow.js';
 
 const pages = { '': queues, jobs, job, groups, group, errors, schedules, workers, doctor };
 const pollInterval = 2000;
@@ -62,6 +63,7 @@ function show(children) {
     const heading = content.querySelector('h1')?.firstChild?.textContent;
     document.title = [heading, info?.table, 'rowq'].filter(Boolean).join(' · ');
     if (hasMoved && !isFirst) scrollTo(0, 0);
+    if (hasMoved) centreGraph();
     if (focused && !focused.isConnected) {
         const select = focused.matches('select') && content.querySelector('select');
         (select || main).focus({ preventScroll: true });

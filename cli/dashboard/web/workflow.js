@@ -42,7 +42,7 @@ function layOut(graph) {
         graph.nodes[a].name.localeCompare(graph.nodes[b].name, 'en', { numeric: true });
     columns.forEach((column, at) => {
         column.sort((a, b) => pull(a) - pull(b) || byName(a, b)).forEach((node, row) => {
-            const y = (row + (rows - column.length) / 2) * (box.height + gap.y);
+            const y = (row + Math.floor((rows - column.length) / 2)) * (box.height + gap.y);
             places[node] = { x: at * (box.width + gap.x), y };
         });
     });
@@ -91,6 +91,14 @@ export function graphCard({ graph }) {
             graph.edges.some(({ relation }) => relation === 'await') &&
                 'It is dashed if the handler has asked for the wait. ',
             graph.truncated && 'Some related jobs are left out.'));
+}
+
+/** Scrolls a wide graph to the job or group that the page is about. */
+export function centreGraph() {
+    const node = document.querySelector('.node[aria-current]');
+    if (!node) return;
+    const { x, width } = node.getBoundingClientRect();
+    node.closest('.graph').scrollBy(x + width / 2 - innerWidth / 2, 0);
 }
 
 const valueBlock = ({ value, value_truncated: isCut }) =>

@@ -78,7 +78,9 @@ function(rowq_unity_by_folder target root)
         cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${root})
         string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
         string(REGEX REPLACE "^(\\.|exec)$" "cli" folder ${folder})
-        string(REGEX REPLACE "^wiring$" "workflow" folder ${folder})
+        if(source MATCHES "/src/(wiring/|sql/workflow)")
+            set(folder workflow)
+        endif()
         if(ROWQ_LARGE_UNITS)   # two folders that share a namespace must not share a unit
             string(REGEX REPLACE "^(base|table|sql|db|query|preflight)$" "0" folder ${folder})
             string(REGEX REPLACE "^(.*/postgres|claim|notify)$" "1" folder ${folder})

@@ -66,7 +66,7 @@ private:
 /// A job group and the number of its members in each state.
 struct JobGroup {
     std::string name = {};    ///< unique within its job table
-    bool closed = false;      ///< only its running members may add to it
+    bool closed = false;      ///< takes members only until it is complete
     bool cancelled = false;   ///< closed by Admin::cancel_group(); nobody may add to it
     std::int64_t pending = 0; ///< members that have not ended
     std::int64_t done = 0;    ///< members that were acked
@@ -88,7 +88,8 @@ struct ROWQ_API Suspended {};
 ///
 /// After a crash, a failure or a wait, the handler runs again from its start, and each finished step
 /// returns its stored value at once. Steps are found by name, so a new release may add, remove or
-/// reorder them. A name may repeat, as in a loop: each use is then a step of its own. Names of
+/// reorder them. A name may repeat, as in a loop: each use is then a step of its own, and must
+/// have succeeded before the next. Names of
 /// steps, events and groups are 1 to 200 bytes of UTF-8 without zero bytes.
 ///
 /// Every function can throw Error: `schema` without the control tables, `invalid_config` for a bad

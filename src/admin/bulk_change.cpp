@@ -201,7 +201,7 @@ std::int64_t BulkChange::change_batch(
     return changed;
 }
 
-// Builds one call per statement, or one per statement and id if the dialect avoids id lists.
+// Builds one call per statement, or one per statement and id if they take no list.
 std::vector<db::Call> BulkChange::calls_for(
     std::span<const Id> ids, std::span<const sql::Statement> statements,
     const std::string& destination) const {
@@ -218,6 +218,12 @@ std::vector<db::Call> BulkChange::calls_for(
     if (dialect.bulk_syntax().rows == sql::Parameter::ids) {
         inputs.ids = dialect.list_of(ids);
         add();
+    } else if (std::ranges::count(statements.front().parameters, sql::Parameter::ids) > 0) {
+        constexpr std::size_t max_ids = 500; // MariaDB turns a list of 1,000 into a join
+        for (std::size_t i = 0; i < ids.size(); i += max_ids) {
+            inputs.ids = dialect.list_of(ids.subspan(i, std::min(max_ids, ids.size() - i)));
+            add();
+        }
     } else {
         for (const auto& id : ids) {
             inputs.id = id;

@@ -251,7 +251,8 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
         control.dialect().init_ddl(wanted),
         {control.insert_registration(settings, false)}};
     sql.control_tables.push_back(control.delete_registration_if_dropped());
-    std::ranges::move(control.delete_workflows_if_dropped(), std::back_inserter(sql.control_tables));
+    std::ranges::move(
+        control.delete_workflows_if_dropped(), std::back_inserter(sql.control_tables));
     if (options.claim == ClaimStrategy::advisory && options.lock_key.empty())
         sql.control_tables.push_back(control.insert_own_lock_key_if_new());
     if (options.unique_keys) sql.registration.push_back(control.register_unique_keys());

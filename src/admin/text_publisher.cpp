@@ -214,9 +214,12 @@ auto push_text(
             return job ? encode_payload(std::move(*job)) : single_value(Null{});
         });
     } catch (const Error& error) {
-        if (is_missing_value(error))
-            report_missing_columns(
-                table, target.missing_columns(publisher.insert_statement(options).columns));
+        if (!is_missing_value(error)) throw;
+        options.keep_result.reset(); // these are not part of the job's own insert
+        options.group = options.after_group = std::nullopt;
+        options.after.clear();
+        report_missing_columns(
+            table, target.missing_columns(publisher.insert_statement(options).columns));
         throw;
     }
 }

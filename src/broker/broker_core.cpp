@@ -5,6 +5,7 @@
 #include "broker/signal_guard.hpp"
 #include "claim/cancellation.hpp"
 #include "claim/open_queue.hpp"
+#include "claim/session_claim.hpp"
 #include "consume/inbox.hpp"
 #include "query/server_clock.hpp"
 
@@ -492,11 +493,16 @@ Health BrokerCore::health() const {
     return health;
 }
 
+// The component may be about to revive dead jobs, which wakes their subscriptions.
 void BrokerCore::stop_if_drained() noexcept {
-    const bool all = std::all_of(consumers_.begin(), consumers_.end(), [](const auto& s) {
-        return !s->config().options->drain || s->drained();
-    });
-    if (all) request_stop();
+    const auto all_drained = [this] {
+        return std::ranges::all_of(consumers_, [](const auto& one) {
+            return !one->config().options->drain || one->drained();
+        });
+    };
+    if (!all_drained()) return;
+    static_cast<void>(claim::failure_of([this] { component_->catch_up(); }));
+    if (all_drained()) request_stop();
 }
 
 } // namespace rowq::detail

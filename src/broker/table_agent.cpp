@@ -467,7 +467,8 @@ bool TableAgent::attempt(
         work(*tables);
     } catch (const Error& error) {
         if (control::is_outage(error)) return true;
-        const auto hint = error.cause() == ErrorCause::permission_denied ? "; " + tables->grants() : "";
+        const auto hint =
+            error.cause() == ErrorCause::permission_denied ? "; " + tables->grants() : "";
         warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
     }
     return true;

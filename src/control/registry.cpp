@@ -165,8 +165,10 @@ bool unregister_table(Schema& schema) {
 }
 
 void prepare_for_creation(Schema& schema, const TableSpec& table) {
-    if (schema.locate(sql::waits_table) == TableAccess::readable && schema.job_table_catalog().columns.empty()) {
-        for (const auto& statement : schema.statements().delete_workflows_if_dropped()) schema.write(statement);
+    if (schema.locate(sql::waits_table) == TableAccess::readable &&
+        schema.job_table_catalog().columns.empty()) {
+        for (const auto& statement : schema.statements().delete_workflows_if_dropped())
+            schema.write(statement);
     }
     const auto registered = look_up_registration(schema).registration;
     if (!registered || *registered == registration_of(with_registered_key(table, registered)))

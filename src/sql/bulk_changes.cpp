@@ -8,7 +8,20 @@ namespace rowq::detail::sql {
 
 namespace {
 
-Sql in_bulk_batch(const TableSql& t) {
+// MySQL may scan a table for a list of ids, and wait for every lock in it. So it gets one statement
+// per id, unless a hint forces the primary key on it, which DELETE does not allow.
+const CatalogIndex* key_for_lists(const TableSql& t, RowChange effect) {
+    if (!t.dialect.index_features().hints || effect != RowChange::keeps_keys) return nullptr;
+    for (const auto& index : t.catalog.indexes) {
+        if (index.name == "PRIMARY" && index.columns == std::vector{t.table.column(Role::id)})
+            return &index;
+    }
+    return nullptr;
+}
+
+Sql in_bulk_batch(const TableSql& t, const CatalogIndex* key) {
+    if (key != nullptr)
+        return Sql(t.id + " IN (") + Parameter::ids + t.list_suffix(Role::id) + "...)";
     const auto syntax = t.dialect.bulk_syntax();
     if (syntax.rows == Parameter::ids && t.table.has_binary_ids())
         return t.id + " IN (" + t.binary_ids(Parameter::ids) + ")";
@@ -16,23 +29,24 @@ Sql in_bulk_batch(const TableSql& t) {
 }
 
 // IS TRUE keeps this a lookup by id.
-Sql where_in_bulk_batch(const TableSql& t, const Sql& condition) {
-    return where({in_bulk_batch(t), "(" + condition + ") IS TRUE"});
+Sql where_in_bulk_batch(
+    const TableSql& t, const Sql& condition, const CatalogIndex* key = nullptr) {
+    return where({in_bulk_batch(t, key), "(" + condition + ") IS TRUE"});
 }
 
 // Applies `changes`, which lack their WHERE clause, to the rows that meet `condition`. Pages by id,
 // which is always indexed, so the table is scanned once however many rows remain.
 BulkStatements bulk_change(
     const TableSql& t, const Sql& condition, const std::vector<Sql>& changes, RowChange effect,
-    const Sql& destination = "NULL") {
+    const Sql& destination = "NULL", const CatalogIndex* key = nullptr) {
     const auto find = [&](const Sql& range) {
         return t.statement(
             "SELECT " + t.id + " FROM " + t.name + where({range, condition}) + " ORDER BY " + t.id +
             " LIMIT " + Parameter::limit);
     };
     // The changes repeat the condition, because a row in another partition may have the same id.
-    const Sql batch = where_in_bulk_batch(t, condition);
-    const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.name + batch;
+    const Sql batch = where_in_bulk_batch(t, condition, key);
+    const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.hinted(key) + batch;
     // Citus cannot lock rows in several shards. Tables with buckets use leases, which `condition`
     // tests, so the changes are safe without locks.
     const auto locking = t.table.bucketed() ? "" : t.lock_or_skip(effect);
@@ -154,10 +168,11 @@ BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
 
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const auto effect = cancel_effect(view.t.table);
+    const auto* key = key_for_lists(view.t, row_change(effect));
     auto statements = bulk_change(
         view.t,
         matches_in_state(view, filter, {JobState::due, JobState::scheduled, JobState::waiting}),
-        {cancel_change(view.t, effect)}, row_change(effect));
+        {cancel_change(view.t, effect, key)}, row_change(effect), "NULL", key);
     statements.changes_queued_jobs = true;
     return statements;
 }

@@ -24,12 +24,12 @@ RowChange row_change(CancelEffect effect) noexcept {
     return deletes ? RowChange::removes_key : RowChange::keeps_keys;
 }
 
-Sql cancel_change(const TableSql& t, CancelEffect effect) {
+Sql cancel_change(const TableSql& t, CancelEffect effect, const CatalogIndex* index) {
     if (row_change(effect) == RowChange::removes_key) return "DELETE FROM " + t.name;
     const Status status = effect == CancelEffect::mark_dead ? Status::dead : Status::done;
     // Only the workers know whether they run the keys in strict order, which needs NOT NULL.
     const bool may_block = t.table.keyed() && !t.table.fifo() && !t.nullable(Role::partition_key);
-    return "UPDATE " + t.name + " SET " +
+    return "UPDATE " + t.hinted(index) + " SET " +
            separated({set_finished(t, status, may_block), set_failure(t)}, ", ");
 }
 

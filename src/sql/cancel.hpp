@@ -14,8 +14,9 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 [[nodiscard]] bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept;
 [[nodiscard]] RowChange row_change(CancelEffect effect) noexcept;
 
-// An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure.
-[[nodiscard]] Sql cancel_change(const TableSql& t, CancelEffect effect);
+// An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure, and uses `index`.
+[[nodiscard]] Sql cancel_change(
+    const TableSql& t, CancelEffect effect, const CatalogIndex* index = nullptr);
 
 // The change as the settlement of the worker that holds the job.
 [[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);

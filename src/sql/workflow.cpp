@@ -239,6 +239,12 @@ Statement WorkflowSql::change_state(const Promise& promise, ResultState expected
         where_key(promise) + " AND state + 0 = " + state_code(expected));
 }
 
+Statement WorkflowSql::remove_step(const Promise& step) const {
+    return t_.statement(
+        "DELETE FROM " + promises_ + where_key(step) +
+        " AND ordinal + 0 = " + Sql::value(step.ordinal));
+}
+
 Statement WorkflowSql::leave_group(const Promise& member, Timestamp now) const {
     return t_.statement(
         "UPDATE " + promises_ + " SET job_group = NULL, check_us = " + time_value(now) +

@@ -108,6 +108,7 @@ public:
     [[nodiscard]] Statement promises_to_check(Timestamp now, std::size_t limit) const;
     // Writes the state, value and times, if the row still has the state `expected`.
     [[nodiscard]] Statement change_state(const Promise& promise, ResultState expected) const;
+    [[nodiscard]] Statement remove_step(const Promise& step) const; // but no later one of its name
     [[nodiscard]] Statement leave_group(const Promise& member, Timestamp now) const;
 
     [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;

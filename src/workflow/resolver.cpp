@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 
 namespace rowq::detail::workflow {
 
@@ -37,6 +38,7 @@ public:
     explicit Pass(Store& store) : store_(store), sql_(store.statements()) {}
 
     void run(Hints hints) {
+        if (add_all_parked_jobs(hints.scopes.size() / 16, hints.jobs)) hints.scopes.clear();
         for_each_page(Names(hints.scopes.begin(), hints.scopes.end()), [&](auto page) {
             for (const auto& job : store_.read(sql_.waiting_for(page)).values)
                 hints.jobs.insert(as_text(job).value_or(""));
@@ -61,6 +63,18 @@ private:
         Wait wait; // one of the job's; all have its ticket and due time
     };
     using Plan = std::map<std::string, Planned>;
+
+    // Judging a few parked jobs costs less than looking for the waiters of many results. Returns
+    // false, and adds nothing, if there are `limit` waits or more.
+    bool add_all_parked_jobs(std::size_t limit, std::set<std::string>& jobs) {
+        limit = std::bit_floor(limit); // few distinct statements
+        if (limit < 2) return false;
+        const auto rows = store_.read(sql_.parked_jobs(INT64_MAX, limit));
+        if (rows.rows() == limit) return false;
+        for (std::size_t i = 0; i < rows.rows(); ++i)
+            jobs.insert(as_text(rows.at(i, 1)).value_or(""));
+        return true;
+    }
 
     // A job that an operator has ended keeps its waits, because a redrive parks it again.
     [[nodiscard]] Action action_for(const JobRow& row, const Verdict& verdict) const {
@@ -164,7 +178,7 @@ private:
                 add_changes(rows.at(job).id, one, action, effects);
                 if (action.dooms || action.revives)
                     ended_or_revived.push_back(scope::of(scope::job, job));
-                if (action.wakes || action.dooms) queues.insert(rows.at(job).queue);
+                if (action != Action()) queues.insert(rows.at(job).queue);
                 if (action != Action()) changed.insert(job);
             }
             return in.finish(claim::effect_calls(effects));

@@ -16,6 +16,10 @@ using sql::WorkflowSql;
 
 namespace {
 
+// Stored with the steps of a job whose row stays after its ack. If an application makes that row
+// pending again, the job starts afresh.
+constexpr std::string_view end_of_steps = "end";
+
 // Another attempt would produce the same value.
 void check_value_size(std::string_view what, std::size_t bytes) {
     if (bytes <= max_value_bytes) return;
@@ -78,6 +82,12 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
         for (const auto& wait : waits_) effects.push_back(Store::insert(sql.replace_waits, wait));
     }
     const auto ending = decision.ending();
+    if (has_steps_ && store_.described().keeps_done_jobs() &&
+        (ending == claim::Ending::acked || ending == claim::Ending::dropped)) {
+        auto end = promise_for({}, {});
+        end.name = end_of_steps;
+        effects.push_back(Store::insert(sql.add_promises, end));
+    }
     if (!ending || !marker_.keep_result) return;
     Promise result{
         .scope = scope::of(scope::job, key_),
@@ -165,9 +175,16 @@ void Run::load_steps() {
         store_.bound(sql.select_promises(scopes, true)), store_.bound(sql.select_jobs({&id_, 1}))};
     const auto results = store_.database()->read(claim::effect_calls(reads), {.grows_pool = true});
     const auto rows = store_.read_jobs(results[1]);
-    if (rows.empty()) reject_ended();
-    for (auto& step : WorkflowSql::read_promises(results[0]))
-        steps_[step.name] = std::move(step.value);
+    if (rows.empty() || rows.begin()->second.state == JobState::done) reject_ended();
+    auto found = WorkflowSql::read_promises(results[0]);
+    if (std::ranges::count(found, end_of_steps, &Promise::name) > 0) {
+        Effects removals;
+        for (const auto& old : std::exchange(found, {}))
+            removals.push_back(store_.bound(sql.remove_step(old)));
+        store_.write(removals);
+    }
+    for (auto& step : found) steps_[step.name] = std::move(step.value);
+    has_steps_ = true;
     stamp_ = rows.begin()->second.stamp;
 }
 
@@ -185,11 +202,11 @@ std::optional<Run::StepValue> Run::stored(const StepName& step) {
                                  : std::optional<StepValue>(std::in_place, found->second);
 }
 
-// A step that throws is not passed, so a handler that catches the exception can try it again.
 void Run::pass(const StepName& step) {
     const std::lock_guard lock(steps_mutex_);
     occurrences_[{step.type, step.name}] = step.occurrence + 1;
     steps_.erase(step.text());
+    begun_.erase(step.text());
 }
 
 Promise Run::promise_for(const StepName& step, StepValue value) const {
@@ -222,9 +239,18 @@ std::optional<std::string> Run::find_step(std::string_view name) {
     begin_call();
     const auto step = next_step(StepName::Type::step, name);
     const auto found = stored(step);
-    if (!found) return std::nullopt;
-    pass(step);
-    return found->value_or("");
+    if (found) {
+        pass(step);
+        return found->value_or("");
+    }
+    // Nothing tells a second try from the next item of a loop, which must not take its place.
+    const std::lock_guard lock(steps_mutex_);
+    if (!begun_.insert(step.text()).second)
+        store_.reject(fmt::format(
+            "step \"{}\" is used again, although its last use has failed or is running: put the item "
+            "into the name, or retry inside the step",
+            printable(name)));
+    return std::nullopt;
 }
 
 // Also after a suspension, because a step on another thread may have done its work by then.

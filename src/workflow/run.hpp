@@ -80,11 +80,13 @@ private:
     std::optional<std::string> stamp_;       // set once the steps are loaded
     std::map<std::string, StepValue> steps_; // by StepName::text()
     std::map<std::pair<StepName::Type, std::string>, std::size_t> occurrences_;
+    std::set<std::string> begun_; // the steps that are running or have failed
 
     std::mutex mutex_; // guards the next members, and is never held during a statement
     std::optional<std::string> result_;
     std::vector<Wait> waits_;
     std::atomic<bool> suspended_ = false;
+    std::atomic<bool> has_steps_ = false;
 };
 
 } // namespace rowq::detail::workflow

@@ -209,8 +209,9 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
     std::string text;
     for (const auto& payload : payloads) text += payload + "\n";
     folder.write("payloads", text);
-    shell("rowq push --lines --header a=hunter2 <payloads");
-    shell(work("--drain --max-attempts 1 --exec 'echo KeyError: hunter2 >&2; exit 1'"));
+    shell("rowq push --lines --group g --header a=hunter2 <payloads");
+    shell(work(
+        "--drain --max-attempts 1 --exec 'rowq step hunter2 -- cat; echo KeyError: hunter2 >&2; exit 1'"));
     shell("rowq schedule add s --cron @yearly --header a=hunter2 hunter2");
     const auto leaking_routes = [&] {
         get("/info");
@@ -218,8 +219,9 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
         for (const auto& route : document.at("paths").items()) {
             if (!route.value().contains("get")) continue;
             const bool by_id = route.key() == "/job" || route.key().starts_with("/job/");
+            const std::string name = route.key() == "/group" ? "?name=g" : "";
             for (std::size_t id = 1; id <= (by_id ? payloads.size() : 1); ++id) {
-                const auto body = get(route.key() + (by_id ? "?id=" + std::to_string(id) : ""));
+                const auto body = get(route.key() + (by_id ? "?id=" + std::to_string(id) : name));
                 if (body.dump().find("hunter") != std::string::npos) leaks.insert(route.key());
             }
         }

@@ -478,6 +478,42 @@ TEST_P(Workflows, a_step_that_fails_leaves_nothing_and_a_redrive_resumes_there) 
         (std::vector<std::string>{"1", "3"}));
 }
 
+TEST_P(WorkflowsOnLeases, an_item_of_a_loop_never_takes_the_step_of_one_that_failed) {
+    work([&](Text, const Delivery& delivery) {
+        std::string sent;
+        for (const auto* item : {"a", "b"}) try {
+                sent += Workflow(delivery).step(
+                    "mail", [&] { return ++runs > 1 ? item : throw std::range_error("down"); });
+            } catch (const std::range_error&) {
+                continue;
+            }
+        return sent.size() == 2 ? sent : throw std::runtime_error("incomplete");
+    });
+    EXPECT_EQ(value_of(push("x")), "ab");
+}
+
+TEST_P(WorkflowsOnLeases, a_done_row_that_is_made_pending_again_starts_afresh) {
+    use(create_standard_table(*console, {.name = "kept", .keep_done = true}));
+    work([](Text job, const Delivery& delivery) {
+        return Workflow(delivery).step("s", [&] { return job; });
+    });
+    EXPECT_EQ(value_of(push("old")), "old");
+    session().run("UPDATE kept SET processed_at = NULL, payload = 'new'");
+    EXPECT_TRUE(eventually([&] { return value_of(1) == "new"; }));
+}
+
+TEST_P(WorkflowsOnLeases, a_drain_includes_the_dependents_of_a_redriven_parent) {
+    const auto parent = push("p");
+    push("g", {.after = {push("c", {.after = {parent}})}});
+    for (const auto outcome : {dead_letter(), ack()}) {
+        auto draining = broker();
+        draining.subscribe(table, "q", [&](Text) { return outcome; }).drain();
+        draining.run();
+        admin().redrive({.ids = {parent}});
+    }
+    EXPECT_EQ(count(), 0);
+}
+
 // The job is a member of a group, so this also shows that a member delivered twice counts once.
 TEST_P(WorkflowsOnLeases, a_stale_worker_and_its_successor_continue_with_the_same_value) {
     std::atomic<int> stale_values = 0, callbacks = 0;

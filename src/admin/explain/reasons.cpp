@@ -611,7 +611,9 @@ void ReasonList::add_wait(const JobWait& wait) {
         return reasons_.push_back(
             {"waiting_for_job",
              fmt::format("The job waits for job {}, which is {}.", target.name, target.state),
-             fmt::format("Wait, or see {}.", command("explain", target.name)),
+             fmt::format(
+                 "See {}. If jobs wait for each other, {} shows the cycle.",
+                 command("explain", target.name), command("doctor")),
              known_facts({{"job", target.name}, {"state", target.state}, {"kind", target.kind}}),
              id_like(facts_.id, target.name)});
     const auto until = wait.deadline ? time_in_seconds(*wait.deadline) : "";

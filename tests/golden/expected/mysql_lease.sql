@@ -92,7 +92,7 @@ INSERT INTO `jobs` (`payload`) VALUES (?1);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 4 ELSE 8
+    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 9
     END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -190,9 +190,9 @@ INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN
-    `locked_until` > ?1 THEN 4 ELSE 8 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
@@ -271,8 +271,9 @@ INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 THEN 2 WHEN `locked_until` > ?1 THEN 4 ELSE 8 END AS rowq_state,
-    `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE 2 END WHEN `locked_until` > ?1 THEN 5 ELSE 9
+    END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
@@ -375,10 +376,10 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN
-    COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NULL AND `locked_until` > ?1
-    THEN 4 WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, `retry_after` AS
-    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
@@ -516,10 +517,10 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN
-    COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NULL AND `locked_until` > ?1
-    THEN 4 WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, `retry_after` AS
-    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `priority`, `retry_after`,
@@ -637,10 +638,10 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN
-    COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN `processed_at` IS NULL AND `locked_until` > ?1
-    THEN 4 WHEN `processed_at` IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, `retry_after` AS
-    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
@@ -663,19 +664,20 @@ SELECT `id`, NULL FROM `jobs` WHERE `id` = ?1 AND (((false OR `queue` = ?2 AND (
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`retry_after`
     IS NULL OR `retry_after` <= ?3))))) IS TRUE FOR UPDATE SKIP LOCKED;
 
--- redrive: change: ?1 now, ?2 id, ?3 constant
-UPDATE `jobs` SET `retry_after` = ?1, `attempt` = 1, `processed_at` = NULL, `locked_until` = NULL
-    WHERE `id` = ?2 AND (((false OR `queue` = ?3 AND (`processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 OR `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <=
-    ?1))))) IS TRUE;
+-- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 id, ?6 constant
+UPDATE `jobs` SET `retry_after` = CASE WHEN (`retry_after` BETWEEN ?1 AND ?2) THEN COALESCE(?3,
+    `retry_after`) ELSE ?4 END, `attempt` = 1, `processed_at` = NULL, `locked_until` = NULL WHERE
+    `id` = ?5 AND (((false OR `queue` = ?6 AND (`processed_at` IS NULL AND (`locked_until` IS NULL
+    OR `locked_until` <= ?4) AND `retry_after` > ?4 OR `processed_at` IS NULL AND (`locked_until` IS
+    NULL OR `locked_until` <= ?4) AND (`retry_after` IS NULL OR `retry_after` <= ?4))))) IS TRUE;
 
--- redrive: move: ?1 destination, ?2 now, ?3 id, ?4 constant
-UPDATE `jobs` SET `queue` = ?1, `retry_after` = ?2, `attempt` = 1, `processed_at` = NULL,
-    `locked_until` = NULL WHERE `id` = ?3 AND (((false OR `queue` = ?4 AND (`processed_at` IS NULL
-    AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND `retry_after` > ?2 OR `processed_at` IS
-    NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND (`retry_after` IS NULL OR
-    `retry_after` <= ?2))))) IS TRUE;
+-- redrive: move: ?1 destination, ?2 constant, ?3 constant, ?4 constant, ?5 now, ?6 id, ?7 constant
+UPDATE `jobs` SET `queue` = ?1, `retry_after` = CASE WHEN (`retry_after` BETWEEN ?2 AND ?3) THEN
+    COALESCE(?4, `retry_after`) ELSE ?5 END, `attempt` = 1, `processed_at` = NULL, `locked_until` =
+    NULL WHERE `id` = ?6 AND (((false OR `queue` = ?7 AND (`processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND `retry_after` > ?5 OR `processed_at` IS
+    NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND (`retry_after` IS NULL OR
+    `retry_after` <= ?5))))) IS TRUE;
 
 -- purge: find: ?1 constant, ?2 limit
 SELECT `id` FROM `jobs` WHERE `processed_at` IS NOT NULL AND COALESCE(`processed_at` <= ?1, false)
@@ -796,9 +798,9 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN
-    `locked_until` > ?1 THEN 4 ELSE 8 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
@@ -1049,9 +1051,9 @@ INSERT INTO `jobs` (`payload`, `priority`, `retry_after`, `headers`) VALUES (?1,
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
     CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR
     `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 THEN CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END WHEN
-    `locked_until` > ?1 THEN 4 ELSE 8 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
@@ -1072,13 +1074,14 @@ SELECT `id`, NULL FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND (
     `locked_until` <= ?2) AND (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE FOR UPDATE
     SKIP LOCKED;
 
--- redrive: change: ?1 now, ?2 id
+-- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 id
 INSERT INTO `jobs` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
-    `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`, ?1,
-    1, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `dead_letters` WHERE `id`
-    = ?2 AND (((false OR true AND ((`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 OR (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?1))))) IS TRUE;
+    `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`, CASE
+    WHEN (`retry_after` BETWEEN ?1 AND ?2) THEN COALESCE(?3, `retry_after`) ELSE ?4 END, 1, NULL,
+    `processed_at`, `account`, `cents`, `headers`, `payload` FROM `dead_letters` WHERE `id` = ?5 AND
+    (((false OR true AND ((`locked_until` IS NULL OR `locked_until` <= ?4) AND `retry_after` > ?4 OR
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND (`retry_after` IS NULL OR `retry_after` <=
+    ?4))))) IS TRUE;
 
 -- redrive: change: ?1 id, ?2 now
 DELETE FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND ((`locked_until` IS NULL OR
@@ -1189,7 +1192,7 @@ INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 4 ELSE 8
+    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 9
     END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1283,7 +1286,7 @@ INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT `select` AS rowq_queue, CASE
-    WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 0 WHEN `lease end` > ?1 THEN 4 ELSE 8 END
+    WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 0 WHEN `lease end` > ?1 THEN 5 ELSE 9 END
     AS rowq_state FROM `main`.`Two "Words"`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index

@@ -111,7 +111,7 @@ INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 
 -- stats: $1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 4 ELSE 8
+    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 5 ELSE 9
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -232,9 +232,9 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETUR
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
     NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
-    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > $1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3
+    ELSE 2 END END WHEN "locked_until" > $1 THEN 5 ELSE 9 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -371,8 +371,9 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETUR
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
     NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN 2 WHEN "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > $1 THEN CASE WHEN false THEN 4 ELSE 2 END WHEN "locked_until" > $1 THEN 5 ELSE 9
+    END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -479,10 +480,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
     $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
-    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
-    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
-    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS
+    NULL AND "locked_until" > $1 THEN 5 WHEN "processed_at" IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -625,10 +626,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
     $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
-    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
-    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
-    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS
+    NULL AND "locked_until" > $1 THEN 5 WHEN "processed_at" IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -827,10 +828,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
     $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN 0 WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN
-    COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NULL AND "locked_until" > $1
-    THEN 4 WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state, "retry_after" AS
-    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 THEN CASE WHEN false
+    THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS
+    NULL AND "locked_until" > $1 THEN 5 WHEN "processed_at" IS NOT NULL THEN 6 ELSE 9 END AS
+    rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
@@ -853,19 +854,21 @@ SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND (((false OR "queue" = $2 
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND ("retry_after"
     IS NULL OR "retry_after" <= $3))))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
--- redrive: change: $1 now, $2 ids, $3 constant
-UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL
-    WHERE "id" = ANY($2) AND (((false OR "queue" = $3 AND ("processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $1) AND "retry_after" > $1 OR "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
-    "retry_after" <= $1))))) IS TRUE;
+-- redrive: change: $1 constant, $2 constant, $3 constant, $4 now, $5 ids, $6 constant
+UPDATE "jobs" SET "retry_after" = CASE WHEN ("retry_after" BETWEEN $1 AND $2) THEN COALESCE($3,
+    "retry_after") ELSE $4 END, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL WHERE
+    "id" = ANY($5) AND (((false OR "queue" = $6 AND ("processed_at" IS NULL AND ("locked_until" IS
+    NULL OR "locked_until" <= $4) AND "retry_after" > $4 OR "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND ("retry_after" IS NULL OR "retry_after" <=
+    $4))))) IS TRUE;
 
--- redrive: move: $1 destination, $2 now, $3 ids, $4 constant
-UPDATE "jobs" SET "queue" = $1, "retry_after" = $2, "attempt" = 1, "processed_at" = NULL,
-    "locked_until" = NULL WHERE "id" = ANY($3) AND (((false OR "queue" = $4 AND ("processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND "retry_after" > $2 OR
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND ("retry_after"
-    IS NULL OR "retry_after" <= $2))))) IS TRUE;
+-- redrive: move: $1 destination, $2 constant, $3 constant, $4 constant, $5 now, $6 ids, $7 constant
+UPDATE "jobs" SET "queue" = $1, "retry_after" = CASE WHEN ("retry_after" BETWEEN $2 AND $3) THEN
+    COALESCE($4, "retry_after") ELSE $5 END, "attempt" = 1, "processed_at" = NULL, "locked_until" =
+    NULL WHERE "id" = ANY($6) AND (((false OR "queue" = $7 AND ("processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $5) AND "retry_after" > $5 OR "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND ("retry_after" IS NULL OR
+    "retry_after" <= $5))))) IS TRUE;
 
 -- purge: find: $1 constant, $2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= $1, false)
@@ -1004,9 +1007,9 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS
     NULL OR "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
-    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > $1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3
+    ELSE 2 END END WHEN "locked_until" > $1 THEN 5 ELSE 9 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -1322,9 +1325,9 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES ($1,
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
     CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after" IS NULL OR
     "retry_after" <= $1) THEN 0 WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    "retry_after" > $1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END WHEN
-    "locked_until" > $1 THEN 4 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS
-    rowq_jobs GROUP BY rowq_queue, rowq_state;
+    "retry_after" > $1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3
+    ELSE 2 END END WHEN "locked_until" > $1 THEN 5 ELSE 9 END AS rowq_state, "retry_after" AS
+    rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
@@ -1345,13 +1348,14 @@ SELECT "id", NULL FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true 
     "locked_until" <= $2) AND ("retry_after" IS NULL OR "retry_after" <= $2))))) IS TRUE FOR UPDATE
     SKIP LOCKED;
 
--- redrive: change: $1 now, $2 ids
+-- redrive: change: $1 constant, $2 constant, $3 constant, $4 now, $5 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id",
-    "queue", "priority", $1, 1, NULL, "processed_at", "account", "cents", "headers", "payload" FROM
-    "dead_letters" WHERE "id" = ANY($2) AND (((false OR true AND (("locked_until" IS NULL OR
-    "locked_until" <= $1) AND "retry_after" > $1 OR ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND ("retry_after" IS NULL OR "retry_after" <= $1))))) IS TRUE;
+    "queue", "priority", CASE WHEN ("retry_after" BETWEEN $1 AND $2) THEN COALESCE($3,
+    "retry_after") ELSE $4 END, 1, NULL, "processed_at", "account", "cents", "headers", "payload"
+    FROM "dead_letters" WHERE "id" = ANY($5) AND (((false OR true AND (("locked_until" IS NULL OR
+    "locked_until" <= $4) AND "retry_after" > $4 OR ("locked_until" IS NULL OR "locked_until" <= $4)
+    AND ("retry_after" IS NULL OR "retry_after" <= $4))))) IS TRUE;
 
 -- redrive: change: $1 ids, $2 now
 DELETE FROM "dead_letters" WHERE "id" = ANY($1) AND (((false OR true AND (("locked_until" IS NULL OR
@@ -1484,7 +1488,7 @@ INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 
 -- stats: $1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 4 ELSE 8
+    ("locked_until" IS NULL OR "locked_until" <= $1) THEN 0 WHEN "locked_until" > $1 THEN 5 ELSE 9
     END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1595,7 +1599,7 @@ INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNI
 
 -- stats: $1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT "select" AS rowq_queue, CASE
-    WHEN ("lease end" IS NULL OR "lease end" <= $1) THEN 0 WHEN "lease end" > $1 THEN 4 ELSE 8 END
+    WHEN ("lease end" IS NULL OR "lease end" <= $1) THEN 0 WHEN "lease end" > $1 THEN 5 ELSE 9 END
     AS rowq_state FROM "main"."Two ""Words""") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index

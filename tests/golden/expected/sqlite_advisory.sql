@@ -53,7 +53,7 @@ INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 
 -- stats
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    true THEN 0 ELSE 9 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -119,8 +119,9 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
-    ?1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END
+    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -183,8 +184,8 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
-    ?1 THEN 2 ELSE 8 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
-    rowq_queue, rowq_state;
+    ?1 THEN CASE WHEN false THEN 4 ELSE 2 END ELSE 9 END AS rowq_state, "retry_after" AS rowq_due
+    FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -258,9 +259,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1)
-    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN CASE WHEN COALESCE("attempt", 1)
-    > 1 THEN 3 ELSE 2 END WHEN "processed_at" IS NOT NULL THEN 5 ELSE 8 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN CASE WHEN false THEN 4 ELSE CASE
+    WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS NOT NULL THEN 6
+    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
@@ -280,17 +282,18 @@ SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AN
     "queue" = ?2 AND ("processed_at" IS NULL AND "retry_after" > ?3 OR "processed_at" IS NULL AND
     ("retry_after" IS NULL OR "retry_after" <= ?3))))) IS TRUE;
 
--- redrive: change: ?1 now, ?2 ids, ?3 constant
-UPDATE "jobs" SET "retry_after" = ?1, "attempt" = 1, "processed_at" = NULL WHERE "id" IN (SELECT
-    value FROM json_each(?2)) AND (((false OR "queue" = ?3 AND ("processed_at" IS NULL AND
-    "retry_after" > ?1 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
-    ?1))))) IS TRUE;
+-- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 ids, ?6 constant
+UPDATE "jobs" SET "retry_after" = CASE WHEN ("retry_after" BETWEEN ?1 AND ?2) THEN COALESCE(?3,
+    "retry_after") ELSE ?4 END, "attempt" = 1, "processed_at" = NULL WHERE "id" IN (SELECT value
+    FROM json_each(?5)) AND (((false OR "queue" = ?6 AND ("processed_at" IS NULL AND "retry_after" >
+    ?4 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?4))))) IS TRUE;
 
--- redrive: move: ?1 destination, ?2 now, ?3 ids, ?4 constant
-UPDATE "jobs" SET "queue" = ?1, "retry_after" = ?2, "attempt" = 1, "processed_at" = NULL WHERE "id"
-    IN (SELECT value FROM json_each(?3)) AND (((false OR "queue" = ?4 AND ("processed_at" IS NULL
-    AND "retry_after" > ?2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
-    ?2))))) IS TRUE;
+-- redrive: move: ?1 destination, ?2 constant, ?3 constant, ?4 constant, ?5 now, ?6 ids, ?7 constant
+UPDATE "jobs" SET "queue" = ?1, "retry_after" = CASE WHEN ("retry_after" BETWEEN ?2 AND ?3) THEN
+    COALESCE(?4, "retry_after") ELSE ?5 END, "attempt" = 1, "processed_at" = NULL WHERE "id" IN
+    (SELECT value FROM json_each(?6)) AND (((false OR "queue" = ?7 AND ("processed_at" IS NULL AND
+    "retry_after" > ?5 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
+    ?5))))) IS TRUE;
 
 -- purge: find: ?1 constant, ?2 limit
 SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= ?1, false)
@@ -384,8 +387,9 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
-    ?1 THEN CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state,
-    "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END
+    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -467,8 +471,9 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES (?1,
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
     CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN
-    CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END ELSE 8 END AS rowq_state, "retry_after"
-    AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END ELSE 9
+    END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
@@ -485,12 +490,13 @@ SELECT "id" FROM "dead_letters" WHERE "id" > ?1 AND ((false OR true AND ("retry_
 SELECT "id", NULL FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false
     OR true AND ("retry_after" > ?2 OR ("retry_after" IS NULL OR "retry_after" <= ?2))))) IS TRUE;
 
--- redrive: change: ?1 now, ?2 ids
+-- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
-    "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority", ?1,
-    1, "locked_until", "processed_at", "account", "cents", "headers", "payload" FROM "dead_letters"
-    WHERE "id" IN (SELECT value FROM json_each(?2)) AND (((false OR true AND ("retry_after" > ?1 OR
-    ("retry_after" IS NULL OR "retry_after" <= ?1))))) IS TRUE;
+    "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority", CASE
+    WHEN ("retry_after" BETWEEN ?1 AND ?2) THEN COALESCE(?3, "retry_after") ELSE ?4 END, 1,
+    "locked_until", "processed_at", "account", "cents", "headers", "payload" FROM "dead_letters"
+    WHERE "id" IN (SELECT value FROM json_each(?5)) AND (((false OR true AND ("retry_after" > ?4 OR
+    ("retry_after" IS NULL OR "retry_after" <= ?4))))) IS TRUE;
 
 -- redrive: change: ?1 ids, ?2 now
 DELETE FROM "dead_letters" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false OR true AND
@@ -564,7 +570,7 @@ INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 
 -- stats
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    true THEN 0 ELSE 8 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    true THEN 0 ELSE 9 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

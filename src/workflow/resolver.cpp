@@ -337,7 +337,7 @@ bool Resolver::check_timeouts() {
     next_timeout_ = Timestamp::max();
     lock.unlock();
     const auto& sql = store_->statements();
-    const auto first = store_->read(sql.next_wait_check());
+    const auto first = store_->read_briefly(sql.next_wait_check());
     if (first.rows() == 0) return false;
     const auto next = clamped_time<std::chrono::microseconds>(first.at(0, 0)), now = store_->now();
     if (next <= now) {

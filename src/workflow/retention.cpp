@@ -107,7 +107,8 @@ void commit_retention(Store& store, const Effects& changes) {
 bool prune_promises(Store& store, const std::set<std::string>& dead_letter_tables) {
     const auto& sql = store.statements();
     const auto now = store.now();
-    const auto due = WorkflowSql::read_promises(store.read(sql.promises_to_check(now, page_size)));
+    const auto due =
+        WorkflowSql::read_promises(store.read_briefly(sql.promises_to_check(now, page_size)));
     const auto is_of_job = [](const Promise& one) {
         return one.scope.starts_with(scope::job) || one.scope.starts_with(scope::steps);
     };

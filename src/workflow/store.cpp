@@ -19,6 +19,8 @@ namespace rowq::detail::workflow {
 
 using sql::WorkflowSql;
 
+constexpr std::chrono::milliseconds lock_timeout{500};
+
 std::string StepName::text() const {
     return fmt::format("{}:{}{}:{}", stamp, static_cast<char>(type), occurrence, name);
 }
@@ -195,6 +197,11 @@ db::Result Store::read(const sql::Statement& statement) {
     return std::move(database()->read(calls, {.grows_pool = true}).front());
 }
 
+db::Result Store::read_briefly(const sql::Statement& statement) {
+    const std::array calls{query::bind(statement, {})};
+    return std::move(database()->read(calls, {.lock = lock_timeout}).front());
+}
+
 db::Result Store::read(db::Transaction& in, const sql::Statement& statement) const {
     return query::run_in(in)(query::bind(statement, {.now = now()}));
 }
@@ -207,7 +214,7 @@ db::Results Store::write(const Effects& changes) {
 
 void Store::transact_briefly(const db::Database::Work& work) {
     const auto open = database();
-    auto limits = open->lock_limits(std::chrono::milliseconds(500));
+    auto limits = open->lock_limits(lock_timeout);
     limits.grows_pool = true;
     db::retry_on_conflict(*open, [&] { return open->transact(work, limits); });
 }

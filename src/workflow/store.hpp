@@ -117,6 +117,8 @@ public:
         return {{}, sql::WorkflowSql::values(row), how};
     }
     [[nodiscard]] db::Result read(const sql::Statement& statement);
+    // For a service's periodic reading, which must not keep a connection while its table is locked.
+    [[nodiscard]] db::Result read_briefly(const sql::Statement& statement);
     [[nodiscard]] db::Result read(db::Transaction& in, const sql::Statement& statement) const;
     db::Results write(const Effects& changes);
     // For work that is tried again anyway: gives up after a short wait for a lock.

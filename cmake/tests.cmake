@@ -130,7 +130,7 @@ rowq_target(rowq_soak)
 rowq_unity(rowq_soak 1)
 target_link_libraries(rowq_soak PRIVATE rowq_test_support GTest::gtest_main)
 set_target_properties(rowq_soak PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-add_dependencies(rowq_soak rowq_process_worker)
+add_dependencies(rowq_soak rowq_process_worker rowq_process_workflow_worker)
 
 # Built only by tests/opentelemetry/run, which installs the SDK first. The SDK's folder also has its
 # own versions of other libraries, so its headers are searched last.

@@ -16,6 +16,7 @@ rowq_need(OpenSSL libssl-dev COMPONENTS Crypto)
 # The only user of Boost. It includes no rowq header, so it is rarely recompiled.
 add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)
 rowq_target(rowq_http)
+target_include_directories(rowq_http PRIVATE ${PROJECT_SOURCE_DIR}/cli)
 set_target_properties(rowq_http PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(rowq_http PRIVATE Boost::headers Threads::Threads)
 

@@ -8,13 +8,9 @@
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
-#include <poll.h>
-#include <sys/socket.h>
 
 #include <array>
 #include <exception>
-#include <future>
-#include <list>
 #include <optional>
 #include <shared_mutex>
 #include <stdexcept>
@@ -209,46 +205,15 @@ void CallServer::Registration::finish() const {
 }
 
 CallServer::CallServer() {
-    if (listener_)
-        thread_ = std::jthread([this](const std::stop_token& stop) { accept_calls(stop); });
-}
-
-CallServer::~CallServer() {
-    thread_.request_stop();
-    if (listener_) shutdown(listener_.get(), SHUT_RDWR); // wakes the thread
-}
-
-void CallServer::accept_calls(const std::stop_token& stop) {
-    using namespace std::chrono_literals;
-    struct Call {
-        std::weak_ptr<CallChannel> channel;
-        std::future<void> served; // its destructor waits; an exception concerns only the caller
-    };
-    std::list<Call> calls;
-    for (;;) {
-        pollfd incoming{listener_.get(), POLLIN, 0};
-        if (poll(&incoming, 1, -1) <= 0) continue;
-        if (stop.stop_requested()) break;
-        calls.remove_if(
-            [](const Call& call) { return call.served.wait_for(0s) == std::future_status::ready; });
-        Descriptor accepted(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
-        if (!accepted) { // out of descriptors; the caller stays in the backlog
-            std::this_thread::sleep_for(50ms);
-            continue;
-        }
+    const auto admit = [](Descriptor accepted, auto&) -> std::shared_ptr<CallChannel> {
         try {
-            auto channel = std::make_shared<CallChannel>(std::move(accepted));
-            const auto serve_and_close = [this](std::shared_ptr<CallChannel>&& own) {
-                serve(std::exchange(own, nullptr));
-            };
-            calls.push_back({channel, std::async(std::launch::async, serve_and_close, channel)});
-        } catch (const std::exception&) {
-            continue; // another user, or no thread is left; the caller reports the closed connection
+            return std::make_shared<CallChannel>(std::move(accepted));
+        } catch (const std::runtime_error&) {
+            return nullptr; // another user, who sees the connection closed
         }
-    }
-    for (const auto& call : calls) {
-        if (const auto channel = call.channel.lock()) channel->interrupt();
-    }
+    };
+    if (listener_)
+        acceptor_.emplace(listener_.get(), 0, admit, std::bind_front(&CallServer::serve, this));
 }
 
 void CallServer::serve(const std::shared_ptr<CallChannel>& channel) {

@@ -2,6 +2,7 @@
 // job's claim, so it makes the calls to Workflow on their behalf.
 #pragma once
 
+#include "acceptor.hpp"
 #include "exec/call_channel.hpp"
 #include "exec/run_command.hpp"
 
@@ -10,9 +11,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
-#include <thread>
 
 namespace rowq::cli {
 
@@ -27,7 +28,6 @@ class CallServer {
 public:
     // If the system forbids Unix sockets, only the calls fail.
     CallServer();
-    ~CallServer();
     CallServer(const CallServer&) = delete;
     CallServer& operator=(const CallServer&) = delete;
 
@@ -52,14 +52,13 @@ public:
     };
 
 private:
-    void accept_calls(const std::stop_token& stop);
     void serve(const std::shared_ptr<CallChannel>& channel);
 
     std::string name_ = "rowq." + unguessable_name();
     Descriptor listener_ = CallChannel::listen_on(name_);
     std::mutex mutex_;
     std::map<std::string, std::shared_ptr<Caller>> callers_; // by secret; guarded by mutex_
-    std::jthread thread_;
+    std::optional<Acceptor<CallChannel>> acceptor_;
 };
 
 } // namespace rowq::cli

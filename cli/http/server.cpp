@@ -2,6 +2,8 @@
 // times longer to compile and cannot create close-on-exec sockets.
 #include "server.hpp"
 
+#include "acceptor.hpp"
+
 #include <arpa/inet.h>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/status.hpp>
@@ -18,10 +20,8 @@
 #include <cctype>
 #include <cerrno>
 #include <charconv>
-#include <list>
 #include <stdexcept>
 #include <system_error>
-#include <thread>
 
 namespace rowq::cli::http {
 
@@ -155,19 +155,15 @@ Endpoint to_endpoint(const sockaddr* address, socklen_t size) {
 // Owns a non-blocking socket.
 class Socket {
 public:
-    explicit Socket(int descriptor) noexcept : descriptor_(descriptor) {}
-    Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-    ~Socket() {
-        if (descriptor_ >= 0) close(descriptor_);
-    }
+    explicit Socket(Descriptor descriptor) noexcept : owned_(std::move(descriptor)) {}
 
-    [[nodiscard]] int get() const noexcept { return descriptor_; }
+    [[nodiscard]] int get() const noexcept { return owned_.get(); }
 
     // Appends some bytes. Returns false at the end of the input, on an error and at the deadline.
     bool receive(std::string& bytes, Clock::time_point deadline) const {
         std::array<char, 8192> chunk{};
         while (wait(POLLIN, deadline)) {
-            const auto count = recv(descriptor_, chunk.data(), chunk.size(), 0);
+            const auto count = recv(get(), chunk.data(), chunk.size(), 0);
             if (count < 0 && (errno == EAGAIN || errno == EINTR)) continue;
             if (count > 0) bytes.append(chunk.data(), static_cast<std::size_t>(count));
             return count > 0;
@@ -178,7 +174,7 @@ public:
     // Returns false on an error and at the deadline.
     bool send_all(std::string_view bytes, Clock::time_point deadline) const {
         while (!bytes.empty()) {
-            const auto count = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+            const auto count = send(get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
             if (count >= 0)
                 bytes.remove_prefix(static_cast<std::size_t>(count));
             else if ((errno != EAGAIN && errno != EINTR) || !wait(POLLOUT, deadline))
@@ -191,22 +187,23 @@ public:
     bool wait(short events, Clock::time_point deadline) const {
         for (auto now = Clock::now(); now < deadline; now = Clock::now()) {
             const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - now);
-            pollfd watched{descriptor_, events, 0};
+            pollfd watched{get(), events, 0};
             if (poll(&watched, 1, static_cast<int>(left.count())) > 0) return true;
         }
         return false;
     }
 
     // Ends every present and future wait of other threads.
-    void interrupt() const noexcept { shutdown(descriptor_, SHUT_RDWR); }
+    void interrupt() const noexcept { shutdown(get(), SHUT_RDWR); }
 
 private:
-    int descriptor_;
+    Descriptor owned_;
 };
 
 Socket listen_on(const Endpoint& endpoint) {
     const auto address = look_up(endpoint.address, endpoint.port);
-    Socket listener(socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    Socket listener(
+        Descriptor(socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)));
     const int on = 1;
     if (listener.get() < 0 ||
         setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
@@ -227,23 +224,15 @@ Endpoint local_endpoint(const Socket& socket) {
     return to_endpoint(reinterpret_cast<const sockaddr*>(&address), size);
 }
 
-// One client, and the thread that serves its requests in turn.
+// One client, whose requests are served in turn.
 class Connection {
 public:
     // The value of waiting_since() while the handler runs.
     static constexpr auto handling = Clock::time_point::max();
 
     Connection(Socket socket, const Handler& handler, const Limits& limits)
-        : socket_(std::move(socket)),
-          handler_(handler),
-          limits_(limits),
-          thread_([this] { run(); }) {}
-    ~Connection() {
-        interrupt();
-        thread_.join();
-    }
+        : socket_(std::move(socket)), handler_(handler), limits_(limits) {}
 
-    [[nodiscard]] bool ended() const noexcept { return ended_; }
     [[nodiscard]] Clock::time_point waiting_since() const noexcept { return waiting_since_; }
 
     // Disconnects the client. Afterwards no handler starts.
@@ -261,24 +250,19 @@ public:
         return true;
     }
 
+    void serve() {
+        try {
+            while (serve_request()) {
+            }
+        } catch (const Rejection& rejection) {
+            write(serialize(error_response(rejection.status, rejection.what()), true, false));
+        }
+        linger();
+        socket_.interrupt();
+    }
+
 private:
     static constexpr auto interrupted = Clock::time_point::min();
-
-    void run() noexcept {
-        try {
-            try {
-                while (serve_request()) {
-                }
-            } catch (const Rejection& rejection) {
-                write(serialize(error_response(rejection.status, rejection.what()), true, false));
-            }
-            linger();
-        } catch (const std::exception&) {
-            // Out of memory. Only this connection is lost.
-        }
-        socket_.interrupt();
-        ended_ = true;
-    }
 
     // Returns whether the connection stays open.
     bool serve_request() {
@@ -351,13 +335,10 @@ private:
     std::string input_; // received and not yet parsed
     // Since when the client has had to send or read something, or `handling`, or `interrupted`.
     std::atomic<Clock::time_point> waiting_since_ = Clock::now();
-    std::atomic<bool> ended_ = false;
-    std::thread thread_; // last, because it uses the other members
 };
 
 } // namespace
 
-// Accepts connections on its own thread.
 class Server::Listener {
 public:
     Listener(const Endpoint& endpoint, Handler handler, const Limits& limits)
@@ -365,51 +346,33 @@ public:
           endpoint_(local_endpoint(socket_)),
           handler_(std::move(handler)),
           limits_(limits),
-          thread_([this] { run(); }) {}
-    ~Listener() {
-        stopping_ = true;
-        socket_.interrupt();
-        thread_.join();
-        for (auto& connection : connections_) connection.interrupt();
-    }
+          acceptor_(
+              socket_.get(), SOCK_NONBLOCK, std::bind_front(&Listener::admit, this),
+              &Connection::serve) {}
 
     [[nodiscard]] const Endpoint& endpoint() const noexcept { return endpoint_; }
 
 private:
-    void run() noexcept {
-        while (!stopping_) {
-            const bool is_ready = socket_.wait(POLLIN, Clock::now() + std::chrono::seconds(1));
-            connections_.remove_if([](const Connection& one) { return one.ended(); });
-            if (is_ready && !stopping_ && !accept_one())
-                std::this_thread::sleep_for(std::chrono::milliseconds(50));
-        }
-    }
+    using Clients = Acceptor<Connection>::Clients;
 
-    // Returns false if the process is short of descriptors, threads or memory.
-    bool accept_one() noexcept {
-        Socket client(accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
-        if (client.get() < 0) return errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
-        try {
-            if (connections_.size() < limits_.connections || evict_one()) {
-                connections_.emplace_back(std::move(client), handler_, limits_);
-            } else {
-                const auto busy = error_response(503, "too many requests are in progress");
-                client.send_all(serialize(busy, true, false), Clock::now());
-            }
-            return true;
-        } catch (const std::exception&) {
-            return false;
-        }
+    std::shared_ptr<Connection> admit(Descriptor accepted, Clients& clients) const {
+        Socket client(std::move(accepted));
+        if (clients.size() < limits_.connections || evict_one(clients))
+            return std::make_shared<Connection>(std::move(client), handler_, limits_);
+        const auto busy = error_response(503, "too many requests are in progress");
+        client.send_all(serialize(busy, true, false), Clock::now());
+        return nullptr;
     }
 
     // Keeps slow and idle clients from locking out others.
-    bool evict_one() {
-        const auto oldest = std::min_element(
-            connections_.begin(), connections_.end(), [](const auto& left, const auto& right) {
-                return left.waiting_since() < right.waiting_since();
-            });
-        if (oldest == connections_.end() || !oldest->evict()) return false;
-        connections_.erase(oldest);
+    static bool evict_one(Clients& clients) {
+        const auto oldest = std::ranges::min_element(clients, {}, [](const auto& client) {
+            const auto open = client.connection.lock();
+            return open ? open->waiting_since() : Clock::time_point::min();
+        });
+        if (oldest == clients.end()) return false;
+        if (const auto open = oldest->connection.lock(); open && !open->evict()) return false;
+        clients.erase(oldest);
         return true;
     }
 
@@ -417,9 +380,7 @@ private:
     const Endpoint endpoint_;
     const Handler handler_;
     const Limits limits_;
-    std::list<Connection> connections_; // used only by `thread_` while that runs
-    std::atomic<bool> stopping_ = false;
-    std::thread thread_; // last, because it uses the other members
+    Acceptor<Connection> acceptor_; // last, because it uses the other members
 };
 
 std::optional<std::string> Request::parameter(std::string_view name) const {

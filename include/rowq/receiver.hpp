@@ -4,6 +4,7 @@
 #include <rowq/broker.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/detail/api.hpp>
+#include <rowq/kinds.hpp>
 #include <rowq/subscription.hpp>
 
 #include <chrono>
@@ -61,6 +62,19 @@ struct Received {
 template <class T, class C = std::nullptr_t>
 class Receiver {
 public:
+    /// The kinds of jobs that a receiver takes. Like rowq::Kinds, but without handlers.
+    class Kinds {
+    public:
+        /// Adds a kind, and returns its options. @param codec Default: DefaultCodec<T>.
+        Kind add(std::string_view name, C codec = {}) {
+            return kinds_.add(name, &collect, std::move(codec));
+        }
+
+    private:
+        friend Receiver;
+        rowq::Kinds kinds_;
+    };
+
     /// Subscribes to one queue of a table.
     /// @param queue Required if the table has a queue column; otherwise it must be empty.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
@@ -68,6 +82,11 @@ public:
     template <TableDescription TableType>
     Receiver(Broker& broker, const TableType& table, std::string_view queue = {}, C codec = {})
         : core_(broker.subscribe(table, queue, &collect, std::move(codec))) {}
+
+    /// Subscribes to some kinds of jobs in one queue. The others stay there for another worker.
+    template <TableDescription TableType>
+    Receiver(Broker& broker, const TableType& table, std::string_view queue, const Kinds& kinds)
+        : core_(broker.subscribe(table, queue, kinds.kinds_)) {}
 
     /// Subscribes to every queue of a table with order by queue.
     template <TableDescription TableType>

@@ -332,6 +332,11 @@ PushEffects::Read PublisherCore::Push::schema_reader() const {
     return [this](const std::string& text) {
         const db::Query query(text);
         const std::array calls{db::make_call(query)};
+        // The client may have locked the file, or have created the tables in its transaction.
+        if (to_.client != nullptr && database_->kind() == db::Kind::sqlite)
+            return db::wrap_client(*to_.client, db::Kind::sqlite)
+                ->run(calls, {.begin = true, .commit = true})
+                .front();
         if (handler_ == nullptr || database_->kind() != db::Kind::sqlite)
             return database_->read(calls).front();
         // The handler may hold the only connection of an in-memory database.

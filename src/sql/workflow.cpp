@@ -330,7 +330,10 @@ Statement WorkflowSql::select_jobs(
         {t_.id, job_state({t_}), queue_of_job(t_),
          t_.has(Role::due_at) ? t_.column(Role::due_at) : "NULL",
          t_.has(Role::created_at) ? t_.dialect.stable_text(t_.column(Role::created_at)) : "''",
-         last_error_of_job(t_)},
+         last_error_of_job(t_),
+         groups_by_key(table_.ordering()) && table_.keyed()
+             ? t_.dialect.stable_text(t_.column(Role::partition_key))
+             : "''"},
         ", ");
     return t_.statement(
         "SELECT " + columns + " FROM " + (from.empty() ? t_.name : t_.dialect.quote_table(from)) +

@@ -128,8 +128,8 @@ public:
     [[nodiscard]] Statement remove(const Promise& promise) const;
     [[nodiscard]] Statement remove(const Wait& wait) const;
 
-    // Selects id, JobState, queue, due time, creation time as text, and last error. Ignores the
-    // table's `where`. `from`: a dead-letter table to read instead.
+    // Selects id, JobState, queue, due time, creation time as text, last error and ordered key.
+    // Ignores the table's `where`. `from`: a dead-letter table to read instead.
     [[nodiscard]] Statement select_jobs(
         std::span<const Id> ids, Lock lock = {}, std::string_view from = {}) const;
     // These change the job Parameter::id. doom() records Inputs::failure.

@@ -274,6 +274,17 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
+// A settlement does this too, but not for a job that dies before its handler asks for its steps.
+void Resolver::register_dead_letter_tables() {
+    std::erase_if(unregistered_tables_, [&](const std::string& name) {
+        const Effects insert{register_dead_letter_table(*store_, name)};
+        return attempt("register the dead-letter table", [&] {
+            store_->transact_briefly(
+                [&](db::Transaction& in) { return in.finish(claim::effect_calls(insert)); });
+        });
+    });
+}
+
 // Claims report outages and locks, so this stays silent about them.
 bool Resolver::attempt(std::string_view action, const std::function<void()>& work) try {
     work();
@@ -305,6 +316,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
     Time::duration rest{};
     const bool succeeded = attempt("wake waiting jobs", [&] {
         if (!is_usable(now)) return;
+        if (sweeps) register_dead_letter_tables();
         follow(std::move(hints));
         if (changes_ == changes)
             rest = std::min<Time::duration>(10 * (Time::clock::now() - now), 50ms);
@@ -347,9 +359,7 @@ bool Resolver::check_timeouts() {
             if (wait.ticket > 0 && wait.until) timed_out.jobs.insert(wait.job);
         }
         follow(std::move(timed_out));
-        if (!attempt(
-                "delete old waits", [&] { prune_waits(*store_, waits, now, dead_letter_tables_); }))
-            return true;
+        if (!attempt("delete old waits", [&] { prune_waits(*store_, waits, now); })) return true;
     }
     lock.lock();
     next_timeout_ = std::min(next_timeout_, next);
@@ -378,19 +388,19 @@ std::int64_t Resolver::sweep_page(std::int64_t from) {
 void Resolver::catch_up() {
     const std::lock_guard pass_lock(pass_mutex_);
     if (!is_usable(Time::clock::now())) return;
+    register_dead_letter_tables();
     for (auto before = SIZE_MAX; std::exchange(before, changes_) != changes_;) {
         cursor_ = 0;
         if (check_timeouts()) sweep(runtime::never);
     }
-    prune_promises(*store_, dead_letter_tables_);
+    prune_promises(*store_);
 }
 
 // With a backlog, works half of the time.
 Resolver::Time Resolver::prune(Time now) {
     bool has_more = false;
     if (!store_->is_open()) return now + sweep_interval;
-    attempt(
-        "delete expired results", [&] { has_more = prune_promises(*store_, dead_letter_tables_); });
+    attempt("delete expired results", [&] { has_more = prune_promises(*store_); });
     return has_more ? now + 2 * (Time::clock::now() - now) : now + pruning_interval;
 }
 

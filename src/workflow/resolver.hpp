@@ -42,7 +42,7 @@ public:
     Resolver(const runtime::Runtime& runtime, std::shared_ptr<Store> store, Callbacks callbacks);
 
     // Before the services start: jobs in this table keep their steps, because a redrive resumes them.
-    void add_dead_letter_table(const std::string& name) { dead_letter_tables_.insert(name); }
+    void add_dead_letter_table(const std::string& name) { unregistered_tables_.insert(name); }
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // `timeout`: that of a wait that has just begun.
@@ -54,6 +54,7 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
+    void register_dead_letter_tables();
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
     void warn_once(std::string_view action, const Error& error);
@@ -66,9 +67,9 @@ private:
 
     const std::shared_ptr<Store> store_;
     const Callbacks callbacks_;
-    std::set<std::string> dead_letter_tables_;
 
     std::mutex pass_mutex_; // held during a pass; guards the next members
+    std::set<std::string> unregistered_tables_;
     Time next_sweep_ = {};
     Time next_search_ = {};
     std::int64_t cursor_ = 0; // the ticket at which the sweep goes on; 0: at the newest

@@ -1,6 +1,7 @@
 #include "workflow/retention.hpp"
 
 #include "base/value_conversions.hpp"
+#include "control/shared_state.hpp"
 
 #include <algorithm>
 
@@ -10,9 +11,11 @@ using sql::WorkflowSql;
 
 namespace {
 
+// The scope whose promises are named after the job table's dead-letter tables. They never expire.
+constexpr const char* dead_letter_scope = "dead_letter_tables:";
+
 // Returns those of the jobs that are needed, with the time until which they are at least.
-std::map<std::string, Timestamp> needed_jobs(
-    Store& store, const Names& jobs, const std::set<std::string>& dead_letter_tables) {
+std::map<std::string, Timestamp> needed_jobs(Store& store, const Names& jobs) {
     std::map<std::string, Timestamp> needed;
     if (jobs.empty()) return needed;
     const auto now = store.now();
@@ -22,9 +25,16 @@ std::map<std::string, Timestamp> needed_jobs(
         }
     };
     add_rows("");
-    for (const auto& table : dead_letter_tables) add_rows(table);
+    bool sees_all = store.sees_all_jobs();
+    const auto dead_letter_tables = WorkflowSql::read_promises(
+        store.read(store.statements().select_promises(Names{dead_letter_scope}, false)));
+    for (const auto& table : dead_letter_tables) try {
+            add_rows(table.name);
+        } catch (const Error& error) {
+            if (!control::is_unavailable(error)) throw;
+            sees_all &= error.cause() != ErrorCause::permission_denied; // or else it was dropped
+        }
     if (!dead_letter_tables.empty()) add_rows(""); // a redrive may have moved a job back meanwhile
-    const bool sees_all = store.sees_all_jobs();
     Names scopes;
     for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, job));
     const auto results = store.promises(scopes);
@@ -104,7 +114,16 @@ void commit_retention(Store& store, const Effects& changes) {
 
 } // namespace
 
-bool prune_promises(Store& store, const std::set<std::string>& dead_letter_tables) {
+claim::Effect register_dead_letter_table(Store& store, const std::string& name) {
+    return Store::insert(
+        store.statements().add_promises, Promise{
+                                             .scope = dead_letter_scope,
+                                             .name = name,
+                                             .state = ResultState::done,
+                                             .check_at = parked_time});
+}
+
+bool prune_promises(Store& store) {
     const auto& sql = store.statements();
     const auto now = store.now();
     const auto due =
@@ -116,7 +135,7 @@ bool prune_promises(Store& store, const std::set<std::string>& dead_letter_table
     for (const auto& one : due) {
         if (is_of_job(one)) jobs.push_back(scope::subject(one.scope));
     }
-    auto needed = needed_jobs(store, jobs, dead_letter_tables);
+    auto needed = needed_jobs(store, jobs);
     bool dissolves = false;
     Effects changes;
     for (const auto& one : due) {
@@ -142,13 +161,11 @@ bool prune_promises(Store& store, const std::set<std::string>& dead_letter_table
     return dissolves || (changed && due.size() == page_size);
 }
 
-void prune_waits(
-    Store& store, std::vector<Wait> waits, Timestamp now,
-    const std::set<std::string>& dead_letter_tables) {
+void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now) {
     std::ranges::sort(waits, {}, [](const Wait& one) { return std::tie(one.job, one.scope); });
     Names jobs;
     for (const auto& wait : waits) jobs.push_back(wait.job);
-    auto needed = needed_jobs(store, jobs, dead_letter_tables);
+    auto needed = needed_jobs(store, jobs);
     const auto& sql = store.statements();
     Effects changes;
     for (const auto& wait : waits) {

@@ -9,11 +9,12 @@
 namespace rowq::detail::workflow {
 
 // Checks a page of the promises that are due for it. Returns true if more are.
-bool prune_promises(Store& store, const std::set<std::string>& dead_letter_tables);
+bool prune_promises(Store& store);
 
 // Checks waits that were due for it at `now`, and whose timeouts have been acted on.
-void prune_waits(
-    Store& store, std::vector<Wait> waits, Timestamp now,
-    const std::set<std::string>& dead_letter_tables);
+void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now);
+
+// Tells the retention of every worker to look for jobs in this table too. A redrive resumes them.
+[[nodiscard]] claim::Effect register_dead_letter_table(Store& store, const std::string& name);
 
 } // namespace rowq::detail::workflow

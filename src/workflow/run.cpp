@@ -3,6 +3,7 @@
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 #include "sql/column_types.hpp"
+#include "workflow/retention.hpp"
 
 #include <rowq/failure.hpp>
 
@@ -88,6 +89,9 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
         end.name = end_of_steps;
         effects.push_back(Store::insert(sql.add_promises, end));
     }
+    if (ending == claim::Ending::dead && !context_->dead_letter.empty() &&
+        !store_.described().moves_dead_letters_to_queue())
+        effects.push_back(register_dead_letter_table(store_, context_->dead_letter));
     if (!ending || !marker_.keep_result) return;
     Promise result{
         .scope = scope::of(scope::job, key_),
@@ -357,6 +361,33 @@ std::optional<std::string> Run::wait_for_event(
     return *answer;
 }
 
+// A waiting job keeps its place in a strict order, so a job behind it could never end the wait.
+void Run::reject_jobs_ordered_behind(const Names& scopes) const {
+    if (fifo_order_of(store_.described().ordering()) == FifoOrder::relaxed) return;
+    Names jobs{key_};
+    for (const auto& one : scopes) {
+        if (one.starts_with(scope::job)) {
+            jobs.push_back(scope::subject(one));
+            continue;
+        }
+        for (const auto& member :
+             WorkflowSql::read_promises(store_.read(store_.statements().sample_members(
+                 scope::subject(one), std::array{ResultState::pending}, INT32_MAX))))
+            jobs.push_back(scope::subject(member.scope));
+    }
+    auto rows = store_.jobs(jobs);
+    const auto own = rows.extract(key_);
+    for (const auto& [job, row] : rows) {
+        if (own && !is_finished(row.state) && row.queue == own.mapped().queue &&
+            row.ordered_key == own.mapped().ordered_key)
+            store_.reject(fmt::format(
+                "job {} cannot wait for job {}, which is ordered behind it: push that one to another queue{}",
+                key_, job,
+                groups_by_key(store_.described().ordering()) ? ", or with another partition key"
+                                                             : ""));
+    }
+}
+
 // Even if there is nothing to wait for, the waits keep the results for later runs.
 void Run::await_scopes(const Names& scopes) {
     const auto outcomes = store_.outcomes(scopes);
@@ -371,8 +402,10 @@ void Run::await_scopes(const Names& scopes) {
              .ordinal = outcomes.at(one).ordinal,
              .check_at = store_.now() + recheck_interval});
     }
-    if (judge(waits, outcomes, store_.now()).kind != Verdict::Kind::ready)
+    if (judge(waits, outcomes, store_.now()).kind != Verdict::Kind::ready) {
+        reject_jobs_ordered_behind(scopes);
         suspend(std::move(waits));
+    }
     Effects changes;
     for (const auto& wait : waits)
         changes.push_back(Store::insert(store_.statements().add_waits, wait));

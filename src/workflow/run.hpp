@@ -58,6 +58,7 @@ private:
     [[nodiscard]] std::string execute(
         const StepName& step, const std::function<std::string(Tx&)>& body);
     [[noreturn]] void reject_ended() const;
+    void reject_jobs_ordered_behind(const Names& scopes) const;
     void await_scopes(const Names& scopes);
     void park(std::vector<Wait> waits);
     [[noreturn]] void suspend(std::vector<Wait> waits);

@@ -250,7 +250,8 @@ JobRows Store::read_jobs(const db::Result& rows) {
             parked,
             parked && due_at >= sql::doomed_time && state == JobState::dead,
             text(4).empty() ? "" : fmt::format("{:x}", claim::lock_number({text(4)})),
-            text(5)};
+            text(5),
+            text(6)};
     }
     return found;
 }

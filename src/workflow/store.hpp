@@ -42,6 +42,7 @@ struct JobRow {
     bool doomed;       // it has died because of a parent; see sql::doomed_time
     std::string stamp; // tells it from other jobs that have had its id
     std::string error;
+    std::string ordered_key; // the partition key, if the table is ordered by it
 };
 using JobRows = std::map<std::string, JobRow>; // by the text of the id
 

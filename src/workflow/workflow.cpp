@@ -75,11 +75,11 @@ private:
         std::shared_ptr<Resolver> resolver;
     };
 
-    // Subscriptions that describe the same roles share one.
+    // Subscriptions that describe the same roles and order share one.
     const JobTable& table_for(const TableSpec& described) {
         std::set<Role> roles;
         for (const auto& column : described.columns()) roles.insert(column.role);
-        auto& table = tables_[{described.name(), roles}];
+        auto& table = tables_[{described.name(), roles, described.ordering()}];
         if (table.store) return table;
         table.store =
             std::make_shared<Store>(core_.database(), core_.clock(), core_.notifier(), described);
@@ -96,7 +96,7 @@ private:
 
     BrokerCore& core_;
     const std::shared_ptr<StepConnections> connections_ = std::make_shared<StepConnections>(core_);
-    std::map<std::pair<std::string, std::set<Role>>, JobTable> tables_;
+    std::map<std::tuple<std::string, std::set<Role>, Ordering>, JobTable> tables_;
 };
 
 // Null for a plain job. Workflows are the only attachments.

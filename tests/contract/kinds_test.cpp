@@ -3,6 +3,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/json.hpp>
+#include <rowq/receiver.hpp>
 #include <rowq/schedule.hpp>
 #include <rowq/standard_table.hpp>
 
@@ -78,6 +79,18 @@ TEST_P(JobKinds, that_are_unknown_starve_no_others) {
     drain(kinds);
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 50U);
     EXPECT_EQ(count("attempt = 1"), 3'000);
+}
+
+TEST_P(JobKinds, select_the_jobs_and_the_policies_of_a_receiver) {
+    for (const auto* kind : {"other", "known"}) push(kind);
+    auto worker = broker();
+    Receiver<std::string>::Kinds kinds;
+    kinds.add("known").max_attempts(1);
+    Receiver<std::string> receiver(worker, table(), "q", kinds);
+    worker.start();
+    receiver.receive(2, soon).at(0).delivery.settle(retry());
+    EXPECT_EQ(count("job_class = 'known' AND failed_at IS NOT NULL"), 1);
+    EXPECT_EQ(count("job_class = 'other' AND attempt = 1"), 1);
 }
 
 TEST_P(JobKinds, that_are_unknown_are_not_locked_by_the_claims_that_pass_them) {

@@ -202,7 +202,7 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
     push("await 4", {.partition_key = "c", .group = "g"});
     push("callback", {.partition_key = "d", .after_group = "g"});
     push("await 6", {.partition_key = "e"});
-    push("child", {.partition_key = "e"});
+    push("sleep", {.partition_key = "moves to e"});
     push("await 8", {.partition_key = "f"});
     push("child", {.partition_key = "g"});
     push("sleep", {.partition_key = "h"}); // a wait behind this one ends
@@ -210,7 +210,9 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
     push("await 10", {.partition_key = "i"});
     session().run("UPDATE rowq_jobs SET unique_key = 'k', unique_slot = id - 7 WHERE id IN (7, 8)");
     start_workers();
-    ASSERT_TRUE(eventually([&] { return admin().stats().queues.at(0).waiting.value == 8; }));
+    ASSERT_TRUE(eventually([&] { return admin().stats().queues.at(0).waiting.value == 9; }));
+    session().run(
+        "UPDATE rowq_jobs SET partition_key = 'e', retry_after = created_at WHERE id = 6");
     EXPECT_EQ(
         findings(),
         (std::set<std::string>{
@@ -218,6 +220,20 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
             "wait_cycle: job 3 waits for job 4, which waits for group g, which has the member job 3",
             "wait_cycle: job 5 waits for job 6, which is ordered behind job 5",
             "wait_cycle: job 7 waits for job 8, which needs the unique key of job 7"}));
+}
+
+TEST_P(WorkflowDiagnosis, awaiting_a_job_that_is_ordered_behind_is_an_error) {
+    create(Ordering::key);
+    push("await 2", {.partition_key = "a"});
+    push("child", {.partition_key = "a"});
+    const auto other = push("await 4", {.partition_key = "b"});
+    push("child", {.partition_key = "b"}, "another queue");
+    start_workers();
+    EXPECT_TRUE(becomes(other, JobState::waiting));
+    EXPECT_TRUE(eventually([&] {
+        return admin().show(1).value().job.last_error.value_or("").find(
+                   "job 2, which is ordered behind it") != std::string::npos;
+    }));
 }
 
 TEST_P(WorkflowDiagnosis, many_scheduled_jobs_hide_no_waiting_one) {

@@ -582,6 +582,31 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
         0U);
 }
 
+TEST_P(WorkflowsOnLeases, a_job_in_a_dead_letter_table_keeps_its_steps_whoever_prunes) {
+    session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
+    for (const auto* name : {"jobs", "dead"}) create_table(database(), name);
+    add({.id = 1});
+    const auto described = jobs({.queue = false});
+    const auto handler = [](Text, const Delivery& delivery) {
+        Workflow(delivery).step("charge", [] {});
+        return dead_letter();
+    };
+    auto first = broker();
+    first.subscribe(described, handler).max_attempts(1).dead_letter("dead").drain();
+    first.run();
+    const auto steps_after_pruning = [&] {
+        session().run("UPDATE rowq_promises SET check_us = 0 WHERE scope = 'steps:1'");
+        auto other = broker();
+        other.subscribe(described, handler);
+        other.start();
+        EXPECT_TRUE(eventually([&] { return rows("rowq_promises WHERE check_us = 0") == 0; }));
+        return rows("rowq_promises WHERE scope = 'steps:1'");
+    };
+    EXPECT_EQ(steps_after_pruning(), 1);
+    session().run("DROP TABLE dead");
+    EXPECT_EQ(steps_after_pruning(), 0);
+}
+
 class WorkflowsOnServers : public Workflows {};
 ROWQ_CASES(WorkflowsOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -1,0 +1,87 @@
+// Accepts connections on one thread, and serves each on a thread of its own.
+#pragma once
+
+#include "file_descriptor.hpp"
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <chrono>
+#include <functional>
+#include <future>
+#include <list>
+#include <memory>
+#include <thread>
+
+namespace rowq::cli {
+
+// `Connection::interrupt()` must make the thread that serves the connection end soon.
+template <class Connection>
+class Acceptor {
+public:
+    struct Client {
+        std::weak_ptr<Connection> connection; // is destroyed as soon as it has been served
+        std::future<void> served; // its destructor waits; an exception concerns only the client
+    };
+    using Clients = std::list<Client>;
+    // Runs on the accepting thread. Returns null to refuse a socket, and may evict other clients.
+    using Admit = std::function<std::shared_ptr<Connection>(Descriptor, Clients&)>;
+    using Serve = std::function<void(const std::shared_ptr<Connection>&)>;
+
+    // `listener` must outlive this object. `flags` are those of accept4(), besides SOCK_CLOEXEC.
+    Acceptor(int listener, int flags, Admit admit, Serve serve)
+        : listener_(listener),
+          flags_(flags),
+          admit_(std::move(admit)),
+          serve_(std::move(serve)),
+          thread_([this](const std::stop_token& stop) { run(stop); }) {}
+    // Interrupts all connections, and waits for their threads.
+    ~Acceptor() {
+        thread_.request_stop();
+        shutdown(listener_, SHUT_RDWR); // wakes the thread
+    }
+    Acceptor(const Acceptor&) = delete;
+    Acceptor& operator=(const Acceptor&) = delete;
+
+private:
+    void run(const std::stop_token& stop) noexcept {
+        using namespace std::chrono_literals;
+        Clients clients;
+        while (!stop.stop_requested()) {
+            pollfd incoming{listener_, POLLIN, 0};
+            const bool is_ready = poll(&incoming, 1, clients.empty() ? -1 : 1'000) > 0;
+            clients.remove_if([](const Client& one) {
+                return one.served.wait_for(0s) == std::future_status::ready;
+            });
+            if (is_ready && !stop.stop_requested() && !accept_one(clients))
+                std::this_thread::sleep_for(50ms);
+        }
+        for (const auto& client : clients) {
+            if (const auto connection = client.connection.lock()) connection->interrupt();
+        }
+    }
+
+    // Returns false if the process is short of descriptors, threads or memory.
+    bool accept_one(Clients& clients) noexcept try {
+        Descriptor accepted(accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC | flags_));
+        if (!accepted) return errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
+        const auto serve_and_close = [this](std::shared_ptr<Connection>&& own) {
+            serve_(std::exchange(own, nullptr));
+        };
+        if (const auto admitted = admit_(std::move(accepted), clients))
+            clients.push_back(
+                {admitted, std::async(std::launch::async, serve_and_close, admitted)});
+        return true;
+    } catch (const std::exception&) {
+        return false;
+    }
+
+    const int listener_;
+    const int flags_;
+    const Admit admit_;
+    const Serve serve_;
+    std::jthread thread_; // last, because it uses the other members
+};
+
+} // namespace rowq::cli

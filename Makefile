@@ -5,7 +5,8 @@ MAKEFLAGS += --no-print-directory
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package
+	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
+	wheel test-python test-python-slow
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -30,6 +31,10 @@ install:  ## install the CLI, the library and the headers; takes PREFIX, DESTDIR
 package:  ## build Debian packages in build/packages
 	@tools/setup package
 	@packaging/build
+
+wheel:  ## build the Python package in build/wheel; needs micromamba or Python 3.12
+	@tools/setup install
+	@tools/wheel release build/wheel
 
 setup:  ## install the packages that every target needs
 	@tools/setup check
@@ -57,13 +62,21 @@ test-all:  ## everything: .ci/run, then test-rest
 	@ROWQ_REQUIRE=all $(MAKE) test-rest
 
 test-rest:  ## the stages that .ci/run omits
-	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
+	@tools/stages test-slow test-python-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
 	@tools/setup test
 	@tools/build dev
 	@$(call run,dev,slow) --exclude Torture
+
+test-python:  ## check the Python package and test its wheel; ONLY is passed to pytest's -k
+	@tools/setup test
+	@python/tests/run quick -m 'not slow' -k "$$ONLY"
+
+test-python-slow:  ## its long tests: killed processes, a million tasks and 200 exits
+	@tools/setup test
+	@python/tests/run dev -m slow -k "$$ONLY"
 
 test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed Job
 	@tools/setup frameworks

@@ -37,6 +37,12 @@ nav:
       - docs/tutorial/tutorial.md
       - docs/tutorial/deployment.md
       - examples/order_service/README.md
+  - Python:
+      - Tutorial: docs/python/tutorial.md
+      - docs/python/workers.md
+      - docs/python/django.md
+      - docs/python/celery.md
+      - docs/python/reference.md
   - How-to guides:
       - Set up:
           - docs/set-up/install.md

@@ -1,0 +1,42 @@
+# The extension module of the Python package, which pip builds through ../pyproject.toml.
+cmake_minimum_required(VERSION 3.26)
+project(rowq_python LANGUAGES CXX)
+
+set(ROWQ_PREFIX "" CACHE PATH "An installed static rowq to use. Default: build this checkout")
+if(ROWQ_PREFIX)
+    find_package(rowq REQUIRED COMPONENTS metrics PATHS ${ROWQ_PREFIX} NO_DEFAULT_PATH)
+    set(cli ${ROWQ_PREFIX}/bin/rowq)
+else()
+    set(ROWQ_CLI ON)
+    set(ROWQ_OPTIMIZE_CLI OFF)
+    set(ROWQ_LARGE_UNITS ON)
+    set(CMAKE_UNITY_BUILD ON)
+    add_subdirectory(.. rowq)
+    set(CMAKE_UNITY_BUILD OFF)
+    set(cli $<TARGET_FILE:rowq_cli>)
+endif()
+
+find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
+find_package(nanobind CONFIG REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(clients REQUIRED IMPORTED_TARGET sqlite3 libmariadb)
+
+nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
+    native/module.cpp native/engine.cpp native/worker.cpp)
+set_target_properties(_native PROPERTIES UNITY_BUILD ON)
+target_compile_options(_native PRIVATE
+    -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
+target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::clients)
+target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
+
+install(TARGETS _native DESTINATION rowq COMPONENT python)
+install(PROGRAMS ${cli} DESTINATION rowq/bin COMPONENT python)
+
+if(ROWQ_BUNDLE)   # what `auditwheel repair` cannot do by itself; see tools/wheel
+    execute_process(COMMAND mariadb_config --plugindir OUTPUT_VARIABLE plugins
+        OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+    install(DIRECTORY ${plugins}/ DESTINATION rowq/mariadb_plugins COMPONENT python)
+    # SQLite keeps its SONAME, so that the copy that Python has loaded is preferred to this one.
+    file(REAL_PATH ${clients_sqlite3_LIBDIR}/libsqlite3.so.0 sqlite)
+    install(FILES ${sqlite} DESTINATION rowq.libs RENAME libsqlite3.so.0 COMPONENT python)
+endif()

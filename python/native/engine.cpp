@@ -1,0 +1,99 @@
+#include "engine.hpp"
+
+#include <rowq/config.hpp>
+#include <rowq/control.hpp>
+
+namespace rowq::python {
+
+void LogBuffer::on(const Event& event) noexcept {
+    if (log_level_of(event) == LogLevel::debug) return;
+    const auto line = log_line_of(event);
+    const auto prefix = event.subscription.empty() ? "" : std::string(event.subscription) + ": ";
+    add({line.level, prefix + line.message, event_json(event)});
+}
+
+void LogBuffer::add(Line line) {
+    constexpr std::size_t max_lines = 10'000;
+    const std::lock_guard lock(mutex_);
+    if (lines_.size() < max_lines)
+        lines_.push_back(std::move(line));
+    else
+        ++dropped_;
+}
+
+std::vector<LogBuffer::Line> LogBuffer::take() {
+    const std::lock_guard lock(mutex_);
+    if (const auto dropped = std::exchange(dropped_, 0))
+        lines_.push_back({LogLevel::warning, std::to_string(dropped) + " log lines were dropped"});
+    return std::exchange(lines_, {});
+}
+
+Engine::Engine(std::string url, const std::string& table, bool is_temporary)
+    : url_(std::move(url)), shape_{.name = table, .partition_key = true, .unique_keys = true} {
+    const auto options = BrokerOptions().observer(metrics);
+    if (is_temporary) {
+        url_ = temporary_.emplace(url_).url();
+        broker_ = test_broker_ = std::make_shared<TestBroker>(*temporary_, options);
+    } else {
+        broker_ = std::make_shared<Broker>(url_, options);
+    }
+}
+
+bool Engine::open(const std::string& config, bool may_create) {
+    if (!config.empty()) {
+        const auto tables = read_config(config).tables;
+        if (!tables.contains(shape_.name))
+            throw Error(
+                ErrorCode::invalid_config, config + " does not describe " + shape_.name +
+                                               ": pass the name of one of its tables as `table`");
+        table_ = tables.at(shape_.name);
+    } else {
+        auto found = open_standard_table(*broker_, shape_.name);
+        // The registration comes last, so without it another process may be halfway through.
+        if (may_create && (!found || (AnyTable(*found).has(Role::unique_key) &&
+                                      AnyTable(*found).has(Role::partition_key) &&
+                                      !find_registration(*broker_, shape_.name))))
+            found = create_standard_table(*broker_, shape_);
+        if (!found) return false;
+        table_ = *found;
+    }
+    admin_.emplace(*broker_, table_);
+    workflows_.emplace(*broker_, table_);
+    return true;
+}
+
+std::vector<std::string> Engine::creation_sql() {
+    const auto sql = standard_table_sql(*broker_, shape_);
+    std::vector<std::string> all;
+    for (const auto& part : {sql.control_tables, sql.table, sql.registration})
+        all.insert(all.end(), part.begin(), part.end());
+    return all;
+}
+
+Publisher<std::string>& Engine::publisher(const std::string& queue) {
+    const std::lock_guard lock(mutex_);
+    return publishers_.try_emplace(queue, *broker_, table_, queue).first->second;
+}
+
+std::optional<Timestamp> Engine::next_due_time(Timestamp now) const {
+    std::optional<Timestamp> next;
+    const auto consider = [&](std::optional<Timestamp> time) {
+        if (time > now && (!next || time < next)) next = time;
+    };
+    JobQuery query{.limit = 10'000};
+    do {
+        const auto page = admin().list(query);
+        for (const auto& job : page.jobs) {
+            consider(job.due_at);
+            if (job.state != JobState::waiting) continue;
+            const auto flow = admin().workflow(job.id.value()).value_or(JobWorkflow());
+            for (const auto& wait : flow.waits) {
+                if (wait.target.type == WorkflowNode::Type::sleep) consider(wait.deadline);
+            }
+        }
+        query.cursor = page.next_cursor;
+    } while (!query.cursor.empty());
+    return next;
+}
+
+} // namespace rowq::python

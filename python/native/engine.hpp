@@ -1,0 +1,97 @@
+// What a Python App needs of rowq. Knows nothing of Python, so it may run without the GIL.
+#pragma once
+
+#include <rowq/admin.hpp>
+#include <rowq/log.hpp>
+#include <rowq/metrics.hpp>
+#include <rowq/rowq.hpp>
+#include <rowq/testing.hpp>
+
+#include <map>
+#include <mutex>
+
+namespace rowq::python {
+
+// Keeps log lines until a Python thread fetches them, because rowq's threads never enter Python.
+class LogBuffer final : public Observer {
+public:
+    struct Line {
+        LogLevel level;
+        std::string message;
+        std::string event_json = "{}";
+    };
+
+    void on(const Event& event) noexcept override;
+    void add(Line line);
+    [[nodiscard]] std::vector<Line> take();
+
+private:
+    std::mutex mutex_;
+    std::vector<Line> lines_;
+    std::size_t dropped_ = 0;
+};
+
+// The jobs of one push. With unique keys, all have the queue and the options of the first.
+struct Push {
+    std::vector<NewJob<std::string>> jobs;
+    std::vector<std::string> unique_keys;
+    UniqueOptions unique;
+};
+
+// The connections of one process to one job table. Thread safe once open() has returned.
+class Engine : public std::enable_shared_from_this<Engine> {
+public:
+    // Does not connect. `is_temporary`: creates a TestDatabase on the server instead.
+    Engine(std::string url, const std::string& table, bool is_temporary);
+
+    // Learns the table's description from the file `config`, or else from the database. Until then it
+    // is that of a new table. Returns false if there is no table.
+    bool open(const std::string& config, bool may_create);
+    [[nodiscard]] std::vector<std::string> creation_sql();
+
+    // `session` is nothing, a Tx or a ClientSession.
+    template <class... Session>
+    std::vector<PushResult> push(const Push& all, Session&... session) {
+        if (all.jobs.empty()) return {};
+        auto& to = publisher(all.jobs.front().queue);
+        if (all.unique_keys.empty()) {
+            std::vector<PushResult> results;
+            for (auto& id : to.push_many(session..., std::span(all.jobs))) results.push_back({id});
+            return results;
+        }
+        std::vector<UniqueJob<std::string>> keyed;
+        for (const auto& one : all.jobs)
+            keyed.push_back({all.unique_keys.at(keyed.size()), one.job});
+        return to.push_many_unique(session..., keyed, all.unique);
+    }
+
+    [[nodiscard]] const std::string& url() const noexcept { return url_; }
+    [[nodiscard]] const AnyTable& table() const noexcept { return table_; }
+    [[nodiscard]] const Admin& admin() const { return admin_.value(); }
+    [[nodiscard]] const WorkflowClient& workflows() const { return workflows_.value(); }
+    // Null unless the database is temporary.
+    [[nodiscard]] const std::shared_ptr<TestBroker>& test_broker() const noexcept {
+        return test_broker_;
+    }
+    // When the next delay, backoff or sleep after `now` ends.
+    [[nodiscard]] std::optional<Timestamp> next_due_time(Timestamp now) const;
+
+    const std::shared_ptr<LogBuffer> log = std::make_shared<LogBuffer>();
+    const std::shared_ptr<Metrics> metrics = std::make_shared<Metrics>(log);
+
+private:
+    [[nodiscard]] Publisher<std::string>& publisher(const std::string& queue);
+
+    std::string url_;
+    const StandardTableOptions shape_;
+    std::optional<TestDatabase> temporary_;
+    std::shared_ptr<TestBroker> test_broker_;
+    std::shared_ptr<Broker> broker_;
+    AnyTable table_ = standard_table(shape_);
+    std::optional<Admin> admin_;
+    std::optional<WorkflowClient> workflows_;
+    std::mutex mutex_;
+    std::map<std::string, Publisher<std::string>> publishers_; // guarded by mutex_
+};
+
+} // namespace rowq::python

@@ -1,0 +1,511 @@
+// rowq._native: converts between Python and C++. python/rowq/_native.pyi describes it.
+#include "worker.hpp"
+
+#include <rowq/database.hpp>
+#include <rowq/json.hpp>
+#include <rowq/schedule.hpp>
+#include <rowq/text.hpp>
+#include <rowq/version.hpp>
+
+#include <mysql.h>
+#include <nanobind/nanobind.h>
+#include <nanobind/stl/map.h>
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/shared_ptr.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/string_view.h>
+#include <nanobind/stl/variant.h>
+#include <nanobind/stl/vector.h>
+#include <sqlite3.h>
+
+namespace nb = nanobind;
+
+namespace rowq::python { namespace {
+
+using Job = Worker::Job;
+using Text = const std::string&;
+using Microseconds = std::chrono::microseconds;
+
+// While it exits, Python before 3.14 ends each daemon thread that asks for the GIL by unwinding its
+// stack, which would abort the process in C++. Such a thread stays here instead.
+[[gnu::noinline]] void surviving_exit(const std::function<void()>& enter_python) {
+    struct Trap {
+        bool armed = true;
+        ~Trap() {
+            while (armed) pause();
+        }
+    } trap;
+    enter_python();
+    trap.armed = false;
+}
+
+class WithoutGil {
+public:
+    WithoutGil() = default;
+    ~WithoutGil() { acquire(); }
+    WithoutGil(const WithoutGil&) = delete;
+    WithoutGil& operator=(const WithoutGil&) = delete;
+
+    // Takes the GIL back for one call.
+    void call_python(const std::function<void()>& call) {
+        std::exception_ptr thrown;
+        acquire();
+        try {
+            call();
+        } catch (const std::exception&) {
+            thrown = std::current_exception();
+        }
+        thread_ = PyEval_SaveThread();
+        if (thrown) std::rethrow_exception(thrown);
+    }
+
+private:
+    void acquire() const {
+        surviving_exit([this] { PyEval_RestoreThread(thread_); });
+    }
+    PyThreadState* thread_ = PyEval_SaveThread();
+};
+using Waits = nb::call_guard<WithoutGil>;
+
+template <class Call>
+auto waiting(const Call& call) {
+    const WithoutGil released;
+    return call();
+}
+
+// A forked child must not destroy what its parent's threads were using.
+template <class T, class... Arguments>
+std::shared_ptr<T> make_for_process(Arguments&&... arguments) {
+    const WithoutGil released;
+    return {new T(std::forward<Arguments>(arguments)...), [process = getpid()](T* made) {
+                if (getpid() == process) delete made;
+            }};
+}
+
+// For text from the database, which need not be UTF-8.
+nb::object to_str(std::string_view text) {
+    return nb::steal(PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "replace"));
+}
+nb::object to_bytes(const std::optional<std::string>& value) {
+    return value ? nb::bytes(value->data(), value->size()) : nb::none();
+}
+std::optional<std::int64_t> to_number(std::optional<Timestamp> time) {
+    return time ? std::optional(time->time_since_epoch().count()) : std::nullopt;
+}
+nb::object to_python(const JobResult& one) {
+    return nb::make_tuple(
+        one.id, to_string(one.state), to_bytes(one.value), to_str(one.error),
+        to_number(one.ended_at));
+}
+nb::object to_python(const JobGroup& one) {
+    return nb::make_tuple(one.closed, one.cancelled, one.pending, one.done, one.failed);
+}
+nb::object to_python(const PushResult& one) {
+    return nb::make_tuple(one.id, to_string(one.outcome));
+}
+nb::object to_python(const RecordedFailure& one) {
+    return nb::make_tuple(to_str(one.message), to_str(one.worker));
+}
+nb::object to_python(const LogBuffer::Line& one) {
+    return nb::make_tuple(
+        10 * (static_cast<int>(one.level) + 1), to_str(printable(one.message)),
+        to_str(one.event_json));
+}
+template <class T>
+nb::object to_python(const std::vector<T>& all) {
+    nb::list list;
+    for (const auto& one : all) list.append(to_python(one));
+    return list;
+}
+
+// Reads the members of a dict. Durations and times are integers, in microseconds.
+class Fields {
+public:
+    explicit Fields(nb::handle dict) : dict_(nb::cast<nb::dict>(dict)) {}
+
+    template <class T>
+    [[nodiscard]] std::optional<T> find(const char* name) const {
+        const nb::handle member = PyDict_GetItemString(dict_.ptr(), name);
+        if (!member.is_valid() || member.is_none()) return std::nullopt;
+        if constexpr (std::is_same_v<T, Timestamp>)
+            return Timestamp(find<Microseconds>(name).value());
+        else if constexpr (requires { T::zero(); })
+            return std::chrono::ceil<T>(Microseconds(find<std::int64_t>(name).value()));
+        else if (T value; nb::try_cast(member, value))
+            return value;
+        throw Error(
+            ErrorCode::invalid_config,
+            std::string(name) + " has the wrong type, or is out of range");
+    }
+    // These leave `target` as it is if the member is missing or None.
+    template <class T>
+    const Fields& operator()(const char* name, T& target) const {
+        if (auto value = find<T>(name)) target = std::move(*value);
+        return *this;
+    }
+    template <class T>
+    const Fields& operator()(const char* name, std::optional<T>& target) const {
+        target = find<T>(name);
+        return *this;
+    }
+
+private:
+    nb::dict dict_;
+};
+
+Push read_push(const nb::list& jobs) {
+    Push push;
+    for (const auto item : jobs) {
+        const Fields read(item);
+        auto& [payload, options, queue] = push.jobs.emplace_back();
+        read("payload", payload)("queue", queue)("kind", options.kind)(
+            "priority", options.priority);
+        read("delay", options.delay)("due_at", options.due_at)(
+            "partition_key", options.partition_key);
+        read("keep_result", options.keep_result)("group", options.group)("after", options.after);
+        read("after_group", options.after_group)("run_anyway", options.run_anyway);
+        if (const auto headers = read.find<std::string>("headers")) options.headers = *headers;
+        const auto key = read.find<std::string>("unique_key");
+        if (!key) continue;
+        push.unique_keys.push_back(*key);
+        const auto rule = read.find<std::string>("on_conflict");
+        push.unique = {
+            rule == "replace"  ? OnConflict::replace
+            : rule == "follow" ? OnConflict::follow
+                               : OnConflict::keep,
+            read.find<Microseconds>("unique_window").value_or(Microseconds()), options};
+    }
+    return push;
+}
+
+Schedule read_schedule(nb::handle dict) {
+    const Fields read(dict);
+    Schedule to;
+    read("name", to.name)("cron", to.cron)("time_zone", to.time_zone)("every", to.every);
+    read("queue", to.queue)("kind", to.kind)("payload", to.payload)("priority", to.priority);
+    read("partition_key", to.partition_key)("headers", to.headers);
+    to.missed = parse_missed_runs(read.find<std::string>("missed").value()).value();
+    to.overlap = parse_overlap(read.find<std::string>("overlap").value()).value();
+    return to;
+}
+
+WorkerSettings read_settings(
+    const nb::dict& options, const nb::list& tasks, const nb::list& schedules) {
+    WorkerSettings to{};
+    const Fields read(options);
+    read("queues", to.queues)("workers", to.workers)("drain", to.drain)("fair", to.fair);
+    read("lease", to.lease)("poll_interval", to.poll_interval)("grace", to.grace);
+    read("stuck_after", to.stuck_after)("max_jobs", to.max_jobs)("max_memory", to.max_memory);
+    read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
+    for (const auto item : tasks) {
+        const Fields task(item);
+        auto kind = to.kinds.add(task.find<std::string>("kind").value());
+        if (const auto attempts = task.find<int>("max_attempts")) kind.max_attempts(*attempts);
+        if (const auto limit = task.find<Milliseconds>("timeout"))
+            kind.timeout(*limit, to.stuck_after);
+        if (const auto first = task.find<Milliseconds>("first_delay"))
+            kind.backoff(*first, task.find<Milliseconds>("max_delay").value());
+    }
+    for (const auto item : schedules) to.schedules.push_back(read_schedule(item));
+    return to;
+}
+
+// Sends a push's statements through a rowq._sessions.Session, on the thread of the push.
+class PythonSession final : public ClientSession {
+public:
+    explicit PythonSession(nb::handle session)
+        : execute_(session.attr("run")),
+          style_(nb::cast<std::string>(session.attr("placeholder"))),
+          in_transaction_(nb::cast<bool>(session.attr("in_transaction"))) {}
+
+    std::vector<PushResult> push(Engine& engine, const Push& jobs) {
+        WithoutGil released;
+        released_ = &released;
+        return engine.push(jobs, *this);
+    }
+
+    Result execute(Text sql, std::span<const Value> parameters) override {
+        Result rows;
+        released_->call_python([&] { rows = run(sql, parameters); });
+        if (sql == "BEGIN" || sql == "COMMIT" || sql == "ROLLBACK")
+            in_transaction_ = sql == "BEGIN";
+        return rows;
+    }
+    [[nodiscard]] Placeholders placeholders() const noexcept override {
+        return style_ == "?"    ? Placeholders::question_mark
+               : style_ == "%s" ? Placeholders::percent_s
+                                : Placeholders::dollar_number;
+    }
+    [[nodiscard]] bool in_transaction() const noexcept override { return in_transaction_; }
+
+private:
+    [[nodiscard]] Result run(Text sql, std::span<const Value> parameters) const {
+        nb::list values;
+        for (const auto& one : parameters) values.append(to_parameter(one));
+        const auto arguments = nb::make_tuple(sql, values);
+        nb::object reply;
+        surviving_exit(
+            [&] { reply = nb::steal(PyObject_CallObject(execute_.ptr(), arguments.ptr())); });
+        if (!reply.is_valid()) throw nb::python_error();
+        if (std::string cause; nb::try_cast(reply, cause))
+            throw Error(
+                ErrorCode::database, "the database has reported a " + cause,
+                {.retryable = cause != "duplicate",
+                 .cause = cause == "duplicate" ? ErrorCause::duplicate : ErrorCause::conflict});
+        Result rows;
+        for (const auto row : reply) {
+            rows.emplace_back();
+            for (const auto column : row) rows.back().push_back(to_value(column));
+        }
+        return rows;
+    }
+
+    static nb::object to_parameter(const Value& value) {
+        if (const auto* text = std::get_if<std::string>(&value)) return nb::cast(*text);
+        if (const auto* number = std::get_if<std::int64_t>(&value)) return nb::cast(*number);
+        if (const auto* number = std::get_if<double>(&value)) return nb::cast(*number);
+        if (const auto* flag = std::get_if<bool>(&value)) return nb::cast(*flag);
+        return to_bytes(as_text(value));
+    }
+
+    static Value to_value(nb::handle column) {
+        if (column.is_none()) return {};
+        if (nb::isinstance<nb::bool_>(column)) return nb::cast<bool>(column);
+        if (nb::isinstance<nb::int_>(column)) return nb::cast<std::int64_t>(column);
+        if (nb::isinstance<nb::float_>(column)) return nb::cast<double>(column);
+        if (nb::isinstance<nb::str>(column)) return nb::cast<std::string>(column);
+        const auto bytes = nb::cast<nb::bytes>(column);
+        const auto* first = static_cast<const std::byte*>(bytes.data());
+        return Bytes(first, first + bytes.size());
+    }
+
+    const nb::object execute_;
+    const std::string style_;
+    bool in_transaction_;
+    WithoutGil* released_ = nullptr;
+};
+
+void raise_in_python(const std::exception_ptr& thrown, void* factory) {
+    const auto raise = [&](std::string_view code, const char* message, bool outcome_unknown) {
+        const auto arguments = nb::make_tuple(code, to_str(message), outcome_unknown);
+        nb::object error;
+        surviving_exit([&] {
+            error =
+                nb::steal(PyObject_CallObject(static_cast<PyObject*>(factory), arguments.ptr()));
+        });
+        if (error.is_valid()) PyErr_SetObject(error.type().ptr(), error.ptr());
+    };
+    try {
+        std::rethrow_exception(thrown);
+    } catch (const Error& error) {
+        raise(to_string(error.code()), error.what(), error.outcome_unknown());
+    } catch (const JobFailure& failure) {
+        raise("job_failure", failure.what(), false);
+    } catch (const Suspended&) {
+        raise("suspended", "the job has to wait", false);
+    }
+}
+
+// libmariadb keeps a loaded plugin for all connections. Its environment variable for the folder would
+// also redirect the application's own client.
+void load_mariadb_plugin(Text folder, Text name) {
+    const std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle(mysql_init(nullptr), mysql_close);
+    if (!handle) throw std::bad_alloc();
+    constexpr int authentication = 2; // from client_plugin.h, which does not compile on Debian 12
+    mysql_optionsv(handle.get(), MYSQL_PLUGIN_DIR, folder.c_str());
+    mysql_client_find_plugin(handle.get(), name.c_str(), authentication);
+}
+
+TestBroker& test_broker_of(const Engine& engine) {
+    if (!engine.test_broker())
+        throw Error(ErrorCode::invalid_config, "the database is not temporary");
+    return *engine.test_broker();
+}
+
+nb::object show(const Engine& engine, const Id& id) {
+    const auto found = waiting([&] { return engine.admin().show(id); });
+    if (!found) return nb::none();
+    const auto& job = found->job;
+    return nb::make_tuple(
+        to_string(job.state), to_str(job.kind), to_str(job.queue), job.attempt,
+        to_number(job.due_at), to_bytes(job.payload), to_python(job.errors),
+        found->progress ? nb::object(nb::make_tuple(
+                              found->progress->fraction, to_str(found->progress->message)))
+                        : nb::none());
+}
+
+// clang-format off
+void define_engine(nb::module_& module) {
+    nb::class_<Engine>(module, "Engine")
+        .def(nb::new_(&make_for_process<Engine, Text, Text, bool>))
+        .def("open", &Engine::open, Waits())
+        .def("creation_sql", &Engine::creation_sql)
+        .def_prop_ro("url", &Engine::url)
+        .def("take_log", [](Engine& self) { return to_python(self.log->take()); })
+        .def("push", [](Engine& self, const nb::list& jobs) {
+            return to_python(waiting([&, push = read_push(jobs)] { return self.push(push); }));
+        })
+        .def("push_through", [](Engine& self, nb::handle session, const nb::list& jobs) {
+            return to_python(PythonSession(session).push(self, read_push(jobs)));
+        })
+        .def("show", &show)
+        .def("cancel", [](Engine& self, const Id& id) {
+            return to_string(self.admin().cancel(id));
+        }, Waits())
+        .def("results", [](Engine& self, const std::vector<Id>& ids) {
+            return to_python(waiting([&] { return self.workflows().results(ids); }));
+        })
+        .def("send_event", [](Engine& self, Text name, Text value) {
+            return self.workflows().send_event(name, value);
+        }, Waits())
+        .def("open_group", [](Engine& self, Text name) { self.workflows().open_group(name); }, Waits())
+        .def("close_group", [](Engine& self, Text name) { self.workflows().close_group(name); }, Waits())
+        .def("cancel_group", [](Engine& self, Text name) { self.admin().cancel_group(name); }, Waits())
+        .def("group", [](Engine& self, Text name) {
+            return to_python(waiting([&] { return self.workflows().group(name); }));
+        })
+        .def("group_results", [](Engine& self, Text name) {
+            return to_python(waiting([&] { return self.workflows().group_results(name); }));
+        })
+        .def("advance", [](Engine& self, std::int64_t by) {
+            test_broker_of(self).advance(Microseconds(by));
+        })
+        .def("wait_until_quiet", [](Engine& self, std::int64_t limit) {
+            test_broker_of(self).wait_until_quiet(Milliseconds(limit / 1'000));
+        }, Waits())
+        .def("next_due_time", [](Engine& self, std::int64_t now) {
+            return to_number(self.next_due_time(Timestamp(Microseconds(now))));
+        }, Waits());
+}
+
+void define_worker(nb::module_& module) {
+    nb::enum_<Worker::Mode>(module, "Mode")
+        .value("EMBEDDED", Worker::Mode::embedded)
+        .value("STANDALONE", Worker::Mode::standalone)
+        .value("SUPERVISED", Worker::Mode::supervised);
+    nb::class_<Worker>(module, "Worker")
+        .def(nb::new_([](Engine& engine, const nb::dict& options, const nb::list& tasks,
+                         const nb::list& schedules) {
+            return make_for_process<Worker>(
+                engine.shared_from_this(), read_settings(options, tasks, schedules));
+        }))
+        .def("take", [](Worker& self) { // passing the GIL on would cost more than a short task
+            auto job = self.take(false);
+            return job ? job : waiting([&] { return self.take(true); });
+        })
+        .def("watch", &Worker::watch, Waits())
+        .def("status", &Worker::status, Waits())
+        .def("request_stop", &Worker::request_stop)
+        .def("abandon", &Worker::abandon)
+        .def_prop_ro("grace_is_over", &Worker::grace_is_over)
+        .def_prop_ro("is_exiting", &Worker::is_exiting)
+        .def("block_python", [](Worker& self) { self.block_python(); })
+        .def("set_suspended", &Worker::set_suspended);
+}
+
+// Calls `use` without the GIL.
+template <class Use>
+auto with_workflow(Job& job, const Use& use) {
+    std::optional<Workflow> flow;
+    job.worker->with_delivery(job, [&](Delivery& delivery) { flow.emplace(delivery); });
+    if (!flow) throw Error(ErrorCode::closed, "the job has ended, so it can have no more steps");
+    return waiting([&] { return use(*flow); });
+}
+
+const char* interruption_of(Job& job) {
+    const char* cause = "lost";
+    job.worker->with_delivery(job, [&](Delivery& delivery) {
+        cause = delivery.timed_out()                     ? "timed_out"
+                : delivery.cancelled()                   ? "cancelled"
+                : delivery.stop_token().stop_requested() ? "lost"
+                : job.worker->grace_is_over()            ? "stopped"
+                : job.worker->stopping()                 ? "stopping" : "";
+    });
+    return cause;
+}
+
+void define_job(nb::module_& module) {
+    nb::class_<Job>(module, "Job")
+        .def_ro("id", &Job::id)
+        .def_ro("attempt", &Job::attempt)
+        .def_ro("kind", &Job::kind)
+        .def_ro("keeps_result", &Job::keeps_result)
+        .def_prop_ro("queue", [](Job& self) { return to_str(self.queue); })
+        .def_prop_ro("headers", [](Job& self) { return to_str(self.headers); })
+        .def_prop_ro("payload", [](Job& self) { return to_bytes(self.payload); })
+        .def_prop_ro("partition_key", [](Job& self) {
+            return self.partition_key ? to_str(*self.partition_key) : nb::none();
+        })
+        .def_prop_ro("interruption", &interruption_of)
+        .def("set_progress", [](Job& self, double fraction, Text message) {
+            self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });
+        })
+        .def("ack", [](Job& self, Text result) {
+            self.worker->with_delivery(self, [&](Delivery& it) {
+                it.set_result(result);
+                it.settle_async(ack());
+            });
+        })
+        .def("snooze", [](Job& self, std::int64_t delay) {
+            self.worker->with_delivery(self, [&](Delivery& it) {
+                it.settle_async(snooze(Microseconds(delay)));
+            });
+        })
+        .def("fail", [](Job& self, Text message, Text traceback, bool dies, std::int64_t delay) {
+            std::optional<Outcome> outcome;
+            if (dies || delay >= 0) outcome = dies ? dead_letter() : retry_after(Microseconds(delay));
+            self.worker->with_delivery(self, [&](Delivery& it) {
+                it.fail(JobFailure(message, outcome, traceback));
+            });
+        })
+        .def("find_step", [](Job& self, Text name) {
+            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.find_step(name); }));
+        })
+        .def("store_step", [](Job& self, Text name, Text value) {
+            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.store_step(name, value); }));
+        })
+        .def("push_step", [](Job& self, Text name, const nb::list& jobs) {
+            return with_workflow(self, [&, push = read_push(jobs)](auto& flow) {
+                return flow.step(name, [&](Tx& tx) {
+                    std::vector<Id> ids;
+                    for (const auto& one : self.worker->engine().push(push, tx)) ids.push_back(one.id);
+                    return ids;
+                });
+            });
+        })
+        .def("sleep", [](Job& self, Text name, std::int64_t duration) {
+            with_workflow(self, [&](auto& flow) { flow.sleep(name, Milliseconds(duration / 1'000)); });
+        })
+        .def("wait_for_event", [](Job& self, Text name, std::int64_t timeout) {
+            const auto limit = timeout < 0 ? std::nullopt : std::optional(Milliseconds(timeout / 1'000));
+            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.wait_for_event(name, limit); }));
+        })
+        .def("await_jobs", [](Job& self, const std::vector<Id>& ids) {
+            return to_python(with_workflow(self, [&](auto& flow) { return flow.await(ids); }));
+        })
+        .def("await_group", [](Job& self, Text name) {
+            return to_python(with_workflow(self, [&](auto& flow) { return flow.await_group(name); }));
+        })
+        .def("parents", [](Job& self) {
+            return to_python(with_workflow(self, [](auto& flow) { return flow.parents(); }));
+        });
+}
+// clang-format on
+
+}} // namespace rowq::python
+
+NB_MODULE(_native, module) {
+    using namespace rowq::python;
+    nb::set_leak_warnings(false); // daemon threads keep their objects until the process ends
+    nb::object factory = nb::module_::import_("rowq._errors").attr("from_native");
+    nb::register_exception_translator(&raise_in_python, factory.release().ptr());
+    module.attr("version") = std::string(rowq::version());
+    module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
+    module.def("load_mariadb_plugin", &load_mariadb_plugin);
+    module.def("check_schedule", [](const nb::dict& schedule) {
+        static_cast<void>(rowq::next_runs(read_schedule(schedule), rowq::Clock().now(), 1));
+    });
+    define_engine(module);
+    define_worker(module);
+    define_job(module);
+}

@@ -1,0 +1,299 @@
+#include "worker.hpp"
+
+#include <rowq/schedule.hpp>
+
+#include <nlohmann/json.hpp>
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sysexits.h>
+
+#include <csignal>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+namespace rowq::python {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr auto settlement_time = 5s; // for the last outcomes to commit
+constexpr auto cleanup_time = 500ms; // after the grace period, for coroutines that are cancelled
+
+std::size_t in_bytes(std::int64_t pages) {
+    return static_cast<std::size_t>(std::max<std::int64_t>(pages, 0) * sysconf(_SC_PAGESIZE));
+}
+
+std::size_t resident_bytes() {
+    std::int64_t total = 0, resident = 0;
+    std::ifstream("/proc/self/statm") >> total >> resident;
+    return in_bytes(resident);
+}
+
+// `minflt` is the eighth field after the name; see proc(5).
+std::int64_t page_faults_of(pid_t thread) {
+    std::string text;
+    std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), text);
+    std::istringstream fields(text.substr(text.rfind(')') + 1));
+    for (int i = 0; i < 7; ++i) fields >> text;
+    std::int64_t faults = 0;
+    fields >> faults;
+    return faults;
+}
+
+} // namespace
+
+Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
+    : engine_(std::move(engine)), settings_(std::move(settings)), broker_(engine_->test_broker()) {
+    const auto& table = engine_->table();
+    if (!broker_)
+        broker_ = std::make_shared<Broker>(
+            engine_->url(), BrokerOptions().observer(engine_->metrics).grace(settlement_time));
+    constexpr std::size_t max_prefetched = 1'000;
+    for (const auto& queue : settings_.queues) {
+        auto& options = receivers_.emplace_back(*broker_, table, queue, settings_.kinds).options();
+        options.lease(settings_.lease)
+            .poll_interval(settings_.poll_interval)
+            .drain(settings_.drain);
+        options.max_in_flight(
+            settings_.workers + (table.claim() == ClaimStrategy::lease ? max_prefetched : 0));
+        if (settings_.fair) options.fair();
+    }
+    for (const auto& schedule : settings_.schedules) broker_->schedule(table, schedule);
+    if (settings_.exports_metrics) exporter_.emplace(engine_->metrics, *broker_);
+    if (exporter_ && settings_.exports_backlog)
+        exporter_->watch(
+            backlog_reader_.emplace(
+                engine_->url(),
+                BrokerOptions().observer(engine_->log).connect_timeout(5s).statement_timeout(5s)),
+            table);
+    engine_->test_broker() ? engine_->test_broker()->start() : broker_->start();
+}
+
+std::unique_lock<std::mutex> Worker::locked() {
+    if (getpid() != process_)
+        throw Error(ErrorCode::closed, "a worker and its jobs cannot be used in a forked child");
+    return std::unique_lock(mutex_);
+}
+
+std::size_t Worker::free_slots() const noexcept {
+    const auto free = ending_ ? 0 : settings_.workers - running_.size();
+    return settings_.max_jobs > 0 ? std::min(free, settings_.max_jobs - received_) : free;
+}
+
+// The queues take turns.
+void Worker::receive() {
+    for (std::size_t i = 0; i < receivers_.size() && free_slots() > 0; ++i) {
+        for (auto& [payload, delivery] :
+             receivers_[turn_++ % receivers_.size()].receive(free_slots(), 0ms)) {
+            const auto& job = untaken_.emplace_back(new Job{
+                shared_from_this(), delivery.id(), delivery.attempt(), delivery.kind(),
+                delivery.queue(), delivery.headers(), std::move(payload), delivery.partition_key(),
+                delivery.keeps_result(), std::move(delivery)});
+            job->place = running_.insert(running_.end(), job);
+            if (++received_ == settings_.max_jobs)
+                end("it has started its maximum number of jobs", {});
+        }
+    }
+}
+
+void Worker::poll_receivers(std::unique_lock<std::mutex>& lock) {
+    std::vector<pollfd> open;
+    for (const auto& receiver : receivers_) {
+        if (!receiver.closed()) open.push_back({receiver.descriptor(), POLLIN, 0});
+    }
+    if (open.empty() && running_.empty()) return end("", {});
+    is_polling_ = true;
+    lock.unlock();
+    poll(open.data(), open.size(), 100);
+    lock.lock();
+    is_polling_ = false;
+}
+
+// One waiting thread polls. Whoever leaves with a job wakes the next, if there is more to do.
+std::shared_ptr<Worker::Job> Worker::take(bool waits) {
+    auto lock = locked();
+    for (;;) {
+        if (untaken_.empty()) receive();
+        if (!untaken_.empty()) break;
+        if (!waits || ending_) return nullptr;
+        if (is_polling_ || free_slots() == 0)
+            changed_.wait(lock);
+        else
+            poll_receivers(lock);
+    }
+    auto job = std::move(untaken_.front());
+    untaken_.pop_front();
+    job->thread = gettid();
+    if (rusage used{}; settings_.max_memory > 0 && getrusage(RUSAGE_THREAD, &used) == 0)
+        job->page_faults = used.ru_minflt;
+    if (!untaken_.empty() || (!is_polling_ && free_slots() > 0)) changed_.notify_one();
+    return job;
+}
+
+bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) {
+    const auto lock = locked();
+    if (!job.delivery) return false;
+    use(job.delivery);
+    if (job.delivery) return true;
+    if (job.thread != gettid()) changed_.notify_one(); // or else that thread takes the next job
+    running_.erase(job.place);
+    return true;
+}
+
+// Call with the mutex. Without `grace`, running jobs may take as long as they need.
+void Worker::end(std::string reason, std::optional<Milliseconds> grace) {
+    if (grace) {
+        deadline_ = std::min(deadline_.load(), Steady::now() + *grace);
+        stopping_ = true;
+    }
+    if (std::exchange(ending_, true)) return;
+    reason_ = std::move(reason);
+    set_suspended(true);
+    changed_.notify_all();
+}
+
+void Worker::set_suspended(bool suspended) {
+    for (auto& receiver : receivers_) suspended ? receiver.suspend() : receiver.resume();
+}
+
+void Worker::request_stop() {
+    const auto lock = locked();
+    end("", settings_.grace);
+}
+
+// A second signal ends the grace period, and so does the death of the supervisor.
+void Worker::read_signals(int& control) {
+    pollfd incoming{control, POLLIN, 0};
+    if (poll(&incoming, 1, 50) <= 0) return;
+    char number = 0;
+    const auto size = recv(control, &number, 1, MSG_DONTWAIT);
+    if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) control = -1;
+    if (control >= 0 && number != SIGINT && number != SIGTERM) return;
+    const auto lock = locked();
+    end("", ++signals_ > 1 || control < 0 ? 0ms : settings_.grace);
+}
+
+void Worker::check_timeouts() {
+    const auto now = Steady::now();
+    for (const auto& job : running_) {
+        if (!job->timed_out_at && job->delivery.timed_out()) job->timed_out_at = now;
+        if (!job->timed_out_at || now < *job->timed_out_at + settings_.stuck_after) continue;
+        // If the first holds the GIL, the others are late through no fault of their own.
+        if (stopping_ && !reason_.empty() && !python_is_blocked_) continue;
+        job->blame = "the task did not stop, so its process was ended";
+        end("job " + to_string(job->id) + " has ignored its timeout", settings_.grace);
+    }
+}
+
+// What finished jobs have leaked is no reason to interrupt the running ones. Further growth is, and
+// the job whose thread has touched the most new pages is taken for its cause.
+void Worker::check_memory() {
+    const auto limit = settings_.max_memory, used = limit > 0 ? resident_bytes() : 0;
+    if (used <= limit || received_ == 0 || grace_is_over()) return;
+    const auto text = "the process uses " + std::to_string(used >> 20U) +
+                      " MiB of memory, and its limit is " + std::to_string(limit >> 20U) + " MiB";
+    end(text, {});
+    if (first_excess_ == 0) first_excess_ = used;
+    if (used < first_excess_ + limit / 2 || running_.empty()) return;
+    const auto growth = [](const auto& job) {
+        return page_faults_of(job->thread) - job->page_faults;
+    };
+    std::ranges::max(running_, {}, growth)->blame = "the task was ended, because " + text;
+    end(text, 0ms);
+}
+
+std::string Worker::status() {
+    auto lock = locked();
+    const auto [ending, reason] = std::pair(ending_, reason_);
+    lock.unlock();
+    auto health = broker_->health();
+    if (ending) health.problems = {"the worker is stopping"};
+    const nlohmann::json all{
+        {"state", ending ? "stopping" : to_string(health.state)},
+        {"live", ending || health.live},
+        {"ready", !ending && health.ready},
+        {"problems", health.problems},
+        {"reason", reason},
+        {"metrics", exporter_ ? exporter_->text() : ""}};
+    return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+}
+
+// Does not wait for a supervisor that has stopped reading.
+void Worker::report(int supervisor, bool at_once) {
+    if (at_once || (unsent_.empty() && Steady::now() >= next_report_)) {
+        unsent_ += status();
+        next_report_ = Steady::now() + 500ms;
+    }
+    const auto sent = send(supervisor, unsent_.data(), unsent_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent > 0) unsent_.erase(0, static_cast<std::size_t>(sent));
+}
+
+void Worker::watch(Mode mode, int control) {
+    for (bool ending = false, is_idle = false; !(ending && is_idle);) {
+        read_signals(control);
+        auto lock = locked();
+        if (mode != Mode::embedded) {
+            check_timeouts();
+            check_memory();
+        }
+        const bool has_changed = std::exchange(ending, ending_) != ending_;
+        is_idle = running_.empty();
+        const bool gives_up =
+            Steady::now() - cleanup_time >= deadline_.load() ||
+            std::ranges::none_of(running_, [](const auto& job) { return job->blame.empty(); });
+        lock.unlock();
+        if (mode == Mode::supervised) report(control, has_changed);
+        if (mode != Mode::embedded && !is_idle && gives_up) exit_process(mode);
+    }
+    abandon();
+}
+
+void Worker::block_python() {
+    python_is_blocked_ = true;
+    for (;;) pause();
+}
+
+// Tasks must stand still before their jobs can run elsewhere. If block_python() does not get the
+// GIL, then one task is stuck with it, which stops the others as well.
+void Worker::exit_process(Mode mode) {
+    auto lock = locked();
+    for (const auto& job : running_)
+        engine_->log->add(
+            {LogLevel::warning,
+             "job " + to_string(job->id) + ": " +
+                 (job->blame.empty() ? "interrupted, because its process ends" : job->blame)});
+    lock.unlock();
+    exiting_ = true;
+    for (const auto limit = Steady::now() + 1s; !python_is_blocked_ && Steady::now() < limit;)
+        std::this_thread::sleep_for(5ms);
+    const bool leads_group = mode == Mode::supervised;
+    if (leads_group && setpgid(0, getpgid(getppid())) == 0 && getpgrp() != process_)
+        kill(-process_, SIGKILL); // the tasks' children
+    lock.lock();
+    check_timeouts();
+    const int exit_status = reason_.empty() ? EX_OK : EX_TEMPFAIL;
+    lock.unlock();
+    abandon();
+    if (leads_group) kill(-process_, SIGKILL); // an orphan could not leave its group
+    _exit(exit_status);
+}
+
+void Worker::abandon() {
+    auto lock = locked();
+    end("", 0ms);
+    untaken_.clear();
+    for (const auto& job : std::exchange(running_, {})) {
+        if (job->blame.empty())
+            job->delivery.settle_async(snooze(0s));
+        else
+            job->delivery.fail(JobFailure(job->blame));
+    }
+    lock.unlock();
+    if (backlog_reader_) backlog_reader_->abort_database_calls();
+    broker_->stop();
+}
+
+} // namespace rowq::python

@@ -1,0 +1,125 @@
+// Hands jobs to Python's threads, and decides when their process has to end. Knows nothing of
+// Python, so all this goes on while a task holds the GIL.
+#pragma once
+
+#include "engine.hpp"
+
+#include <rowq/failure.hpp>
+
+#include <unistd.h>
+
+#include <condition_variable>
+#include <deque>
+#include <list>
+
+namespace rowq::python {
+
+using Milliseconds = std::chrono::milliseconds;
+using Steady = std::chrono::steady_clock;
+using TextReceiver = Receiver<std::string>;
+
+// rowq.WorkerOptions documents most of these.
+struct WorkerSettings {
+    std::vector<std::string> queues;
+    TextReceiver::Kinds kinds;
+    std::vector<Schedule> schedules;
+    std::size_t workers;
+    Milliseconds lease, poll_interval, grace, stuck_after;
+    bool drain, fair;
+    std::size_t max_jobs, max_memory; // 0: no limit
+    bool exports_metrics, exports_backlog;
+};
+
+// Thread safe. Holds its mutex only briefly, so callers may keep the GIL unless a call says it waits.
+class Worker : public std::enable_shared_from_this<Worker> {
+public:
+    // Who may end the process, which is the only way to stop a thread.
+    enum class Mode : std::uint8_t {
+        embedded,   // nobody: the worker keeps its jobs until they end
+        standalone, // the worker
+        supervised, // the worker, which leads a process group, and reports to its supervisor
+    };
+
+    // A job from its start to its settlement. Only the worker's mutex guards `delivery` and the rest.
+    struct Job {
+        const std::shared_ptr<Worker> worker;
+        const Id id;
+        const int attempt;
+        const std::string kind, queue, headers, payload;
+        const std::optional<std::string> partition_key;
+        const bool keeps_result;
+        Delivery delivery;
+        std::list<std::shared_ptr<Job>>::iterator place = {};
+        pid_t thread = 0;             // the one that has taken it
+        std::int64_t page_faults = 0; // of that thread at the time, if memory is limited
+        std::optional<Steady::time_point> timed_out_at = {};
+        std::string blame = {}; // why the process ends because of this job
+    };
+
+    // Starts the broker, and waits for that. Throws Error.
+    Worker(std::shared_ptr<Engine> engine, WorkerSettings settings);
+
+    // Returns a job if fewer than `workers` are running. With `waits`, returns null only at the end.
+    [[nodiscard]] std::shared_ptr<Job> take(bool waits);
+
+    // Calls `use` with the job's delivery, which it may settle. Returns false if that has happened.
+    bool with_delivery(Job& job, const std::function<void(Delivery&)>& use);
+
+    // Waits until the worker has ended, or ends the process. Each byte from the socket `control`, if
+    // there is one, is the number of a signal.
+    void watch(Mode mode, int control);
+    void request_stop();
+    // Gives back the running jobs, and waits for the broker to stop. For a process that is exiting.
+    void abandon();
+    // True if watch() is about to give running jobs back. Then call block_python() with the GIL.
+    [[nodiscard]] bool is_exiting() const noexcept { return exiting_; }
+    [[noreturn]] void block_python();
+    void set_suspended(bool suspended);
+
+    [[nodiscard]] bool stopping() const noexcept { return stopping_; }
+    [[nodiscard]] bool grace_is_over() const noexcept { return Steady::now() >= deadline_.load(); }
+    // One line of JSON with the health and the metrics. May wait for 200 ms.
+    [[nodiscard]] std::string status();
+    [[nodiscard]] Engine& engine() const noexcept { return *engine_; }
+
+private:
+    [[nodiscard]] std::unique_lock<std::mutex> locked();
+    [[nodiscard]] std::size_t free_slots() const noexcept;
+    void receive();
+    void poll_receivers(std::unique_lock<std::mutex>& lock);
+    void end(std::string reason, std::optional<Milliseconds> grace);
+    void read_signals(int& control);
+    void check_timeouts();
+    void check_memory();
+    void report(int supervisor, bool at_once);
+    [[noreturn]] void exit_process(Mode mode);
+
+    const pid_t process_ = getpid();
+    const std::shared_ptr<Engine> engine_;
+    const WorkerSettings settings_;
+    std::shared_ptr<Broker> broker_;
+    std::optional<Broker> backlog_reader_;
+    std::optional<MetricsExporter> exporter_;
+    std::deque<TextReceiver> receivers_;
+
+    std::mutex mutex_; // guards what follows
+    std::condition_variable changed_;
+    std::list<std::shared_ptr<Job>> running_; // oldest first
+    std::deque<std::shared_ptr<Job>> untaken_;
+    std::size_t received_ = 0, turn_ = 0;
+    bool is_polling_ = false;
+    bool ending_ = false; // no more jobs start
+    std::string reason_;  // why the process must be replaced; empty for a stop or a drain
+
+    std::atomic<bool> stopping_ = false; // the grace period has begun
+    std::atomic<Steady::time_point> deadline_ = Steady::time_point::max();
+    std::atomic<bool> exiting_ = false, python_is_blocked_ = false;
+
+    // Only for watch().
+    int signals_ = 0;
+    std::size_t first_excess_ = 0; // the memory in use when it was first seen above the limit
+    std::string unsent_;
+    Steady::time_point next_report_ = {};
+};
+
+} // namespace rowq::python

@@ -1,0 +1,65 @@
+"""Durable job queues in PostgreSQL, MySQL, MariaDB and SQLite.
+
+Create an `App`, declare tasks with `App.task`, and run them with the command `rowq-worker`.
+A duration is a number of seconds or a `timedelta`, from 0 to 100 years.
+"""
+
+import sqlite3 as _sqlite3  # noqa: F401  (first, so that the extension shares its library)
+
+from . import _native
+from ._app import App
+from ._delivery import Delivery, current_job
+from ._errors import (
+    ArgumentError,
+    ConfigError,
+    ConnectError,
+    DatabaseError,
+    DeadLetter,
+    EncodeError,
+    Error,
+    JobFailedError,
+    NotFoundError,
+    Retry,
+    SchemaError,
+    Snooze,
+    Suspended,
+    WaitTimeoutError,
+)
+from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
+from ._tasks import EnqueueOptions, NewJob, Task
+from ._worker import Worker, WorkerOptions
+
+__version__: str = _native.version
+__all__ = [
+    "App",
+    "ArgumentError",
+    "ConfigError",
+    "ConnectError",
+    "DatabaseError",
+    "DeadLetter",
+    "Delivery",
+    "EncodeError",
+    "EnqueueOptions",
+    "Error",
+    "Group",
+    "GroupStatus",
+    "Job",
+    "JobFailedError",
+    "JobInfo",
+    "JobResult",
+    "NewJob",
+    "NotFoundError",
+    "Retry",
+    "SchemaError",
+    "Snooze",
+    "Suspended",
+    "Task",
+    "WaitTimeoutError",
+    "Worker",
+    "WorkerOptions",
+    "current_job",
+]
+
+for _name in __all__:  # tracebacks then name the public module
+    if isinstance(_type := globals()[_name], type) and issubclass(_type, BaseException):
+        _type.__module__ = __name__

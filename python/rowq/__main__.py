@@ -1,0 +1,5 @@
+"""`python -m rowq` is the same as `rowq-worker`."""
+
+from ._commands import worker
+
+worker()

@@ -1,0 +1,91 @@
+"""The exceptions that rowq raises, and those with which a task chooses its outcome."""
+
+from datetime import timedelta
+
+
+class Error(Exception):
+    """The base class of rowq's errors.
+
+    `outcome_unknown` is true if the connection broke during a commit, which may have succeeded.
+    """
+
+    outcome_unknown: bool = False
+
+
+class ConfigError(Error, ValueError):
+    """An option is invalid, or an object is used where it cannot be."""
+
+
+class ConnectError(Error, ConnectionError):
+    """The URL or the password is wrong, or the database cannot be reached."""
+
+
+class SchemaError(Error):
+    """A table or a column is missing, or is not as described."""
+
+
+class DatabaseError(Error):
+    """The database has refused or failed a statement."""
+
+
+class NotFoundError(Error, LookupError):
+    """A job or a group does not exist, or its result is not kept or has expired."""
+
+
+class ArgumentError(Error, TypeError):
+    """A job's arguments do not fit its task's signature."""
+
+
+class EncodeError(Error, TypeError):
+    """An argument, a result or another value is not JSON."""
+
+
+class JobFailedError(Error):
+    """The job whose result was asked for has ended without success. The message has its error."""
+
+
+class WaitTimeoutError(Error, TimeoutError):
+    """A job, a group or an event was not ready in time."""
+
+
+class Retry(Exception):
+    """Raise it in a task to fail this attempt, and to replace the backoff with `delay`."""
+
+    def __init__(self, delay: float | timedelta) -> None:
+        super().__init__(delay)
+        self.delay = delay
+
+
+class Snooze(Exception):
+    """Raise it in a task to run the job again after `delay`, without using an attempt."""
+
+    def __init__(self, delay: float | timedelta = 0) -> None:
+        super().__init__(delay)
+        self.delay = delay
+
+
+class DeadLetter(Exception):
+    """Raise it in a task to make the job dead at once. `rowq redrive` revives it."""
+
+
+class Suspended(BaseException):
+    """Leaves a task that has to wait. The job waits even if the task catches it."""
+
+
+_BY_CODE: dict[str, type[BaseException]] = {
+    "connect": ConnectError,
+    "schema": SchemaError,
+    "not_found": NotFoundError,
+    "job_failure": DeadLetter,
+    "suspended": Suspended,
+    **dict.fromkeys(
+        ("invalid_config", "already_subscribed", "closed", "header", "missing_driver"), ConfigError
+    ),
+}
+
+
+def from_native(code: str, message: str, outcome_unknown: bool) -> BaseException:
+    error = _BY_CODE.get(code, DatabaseError)(message)
+    if isinstance(error, Error):
+        error.outcome_unknown = outcome_unknown
+    return error

@@ -1,0 +1,217 @@
+"""Handles for jobs and job groups that have been enqueued."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
+
+from ._errors import ConfigError, ConnectError, JobFailedError
+from ._values import Duration, Id, decode, to_datetime
+from ._waiting import awaitable, in_thread, pauses
+
+if TYPE_CHECKING:
+    from ._app import App
+    from ._native import _Result
+
+R = TypeVar("R", covariant=True)
+
+
+@dataclass(frozen=True)
+class JobResult(Generic[R]):
+    """What has become of a job whose result is kept.
+
+    `state` is "pending", "done", "dead", "cancelled", "deleted" or "dropped". `value` is what a
+    done job has returned, decoded if it is JSON. `error` says why any other has ended.
+    """
+
+    id: Id
+    state: str
+    value: R | None
+    error: str
+    ended_at: datetime | None
+
+    def get(self) -> R:
+        """Returns the value, or raises `JobFailedError` if the job is not done."""
+        if self.state != "done":
+            raise JobFailedError(f"job {self.id} is {self.state}: {self.error}")
+        return cast(R, self.value)
+
+
+def read_results(rows: list[_Result]) -> list[JobResult[Any]]:
+    return [
+        JobResult(id, state, decode(value), error, to_datetime(ended_at))
+        for id, state, value, error, ended_at in rows
+    ]
+
+
+@dataclass(frozen=True)
+class JobInfo:
+    """A job's row, as `rowq show` prints it.
+
+    `state` is one of those of `rowq ls`. `errors` has the message and the worker of recent
+    failures, oldest first. `progress` is the latest fraction and message of a running job.
+    """
+
+    state: str
+    kind: str
+    queue: str
+    attempt: int | None
+    due_at: datetime | None
+    arguments: Any
+    errors: list[tuple[str, str]]
+    progress: tuple[float, str] | None
+
+
+@dataclass(frozen=True)
+class Job(Generic[R]):
+    """An enqueued job. Store its `id`, and get it back with `App.job`. Thread safe.
+
+    `outcome` is "inserted" or, with a unique key, "replaced", "deferred" or "duplicate". The `id`
+    of a duplicate is that of the existing job.
+    """
+
+    app: App = field(repr=False)
+    id: Id
+    outcome: str = field(default="inserted", compare=False)
+
+    def status(self) -> JobResult[R]:
+        """Returns the result so far. Raises `NotFoundError` unless it is kept."""
+        return read_results(self.app._engine().results([self.id]))[0]
+
+    def result(self, timeout: Duration | None = None) -> R:
+        """Waits for the job, by default for ever, and returns what its task has returned.
+
+        Raises `JobFailedError`, `WaitTimeoutError`, or `NotFoundError` without `keep_result`.
+        A task should call `Delivery.wait_for` instead, which frees its worker.
+        """
+        waits, status = pauses(timeout, f"job {self.id}"), self.status()
+        while status.state == "pending":
+            time.sleep(next(waits))
+            status = self._refreshed(status)
+        return status.get()
+
+    async def aresult(self, timeout: Duration | None = None) -> R:
+        """Like `result`, for coroutines."""
+        waits = pauses(timeout, f"job {self.id}")
+        status = pending = await in_thread(self.status)
+        while status.state == "pending":
+            await asyncio.sleep(next(waits))
+            status = await in_thread(lambda: self._refreshed(pending))
+        return status.get()
+
+    def _refreshed(self, last: JobResult[R]) -> JobResult[R]:
+        try:
+            return self.status()
+        except ConnectError:  # a wait outlasts an outage
+            return last
+
+    def show(self) -> JobInfo | None:
+        """Returns the job's row, or None if there is none. An ack usually deletes the row."""
+        if (row := self.app._engine().show(self.id)) is None:
+            return None
+        return JobInfo(*row[:4], to_datetime(row[4]), decode(row[5]), *row[6:])
+
+    def cancel(self) -> bool:
+        """Cancels the job, and waits up to 3 s if it is running. False if it had ended."""
+        return self.app._engine().cancel(self.id) not in ("finished", "not_found")
+
+    async def astatus(self) -> JobResult[R]:
+        """Like `status`, for coroutines."""
+        return await in_thread(self.status)
+
+    ashow = awaitable(show)
+    acancel = awaitable(cancel)
+
+
+def id_of(job: Job[Any] | Id) -> Id:
+    if isinstance(job, Job):
+        return job.id
+    if not isinstance(job, (int, str)) or isinstance(job, bool):
+        raise ConfigError(f"expected an enqueued job or its id, not {type(job).__name__}")
+    return job if isinstance(job, str) or job.bit_length() < 64 else str(job)
+
+
+@dataclass(frozen=True)
+class GroupStatus:
+    """Whether a job group takes members, and how many it has in each state."""
+
+    closed: bool
+    cancelled: bool
+    pending: int
+    done: int
+    failed: int
+
+    @property
+    def complete(self) -> bool:
+        """It is closed, and all members have ended."""
+        return self.closed and not self.pending
+
+    @property
+    def succeeded(self) -> bool:
+        """It is complete, was not cancelled, and no member has failed."""
+        return self.complete and not self.cancelled and not self.failed
+
+
+@dataclass(frozen=True)
+class Group:
+    """A job group, which jobs join with the option `group`. Thread safe.
+
+    `with` opens it, and closes it unless the block raises. All other methods but `open` raise
+    `NotFoundError` if it does not exist.
+    """
+
+    app: App = field(repr=False)
+    name: str
+
+    def open(self) -> None:
+        """Creates the group unless it exists, as enqueuing a member does."""
+        self.app._engine().open_group(self.name)
+
+    def close(self) -> None:
+        """Lets the group complete. Call it after the transactions that add members have ended."""
+        self.app._engine().close_group(self.name)
+
+    def cancel(self) -> None:
+        """Closes the group and cancels its unfinished members."""
+        self.app._engine().cancel_group(self.name)
+
+    def status(self) -> GroupStatus:
+        """Counts the members."""
+        return GroupStatus(*self.app._engine().group(self.name))
+
+    def results(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
+        """Waits until the group is complete, and returns its members' results in their order.
+
+        Raises `WaitTimeoutError`. Default: no timeout.
+        """
+        waits = pauses(timeout, f'the job group "{self.name}"')
+        while not self.status().complete:
+            time.sleep(next(waits))
+        return read_results(self.app._engine().group_results(self.name))
+
+    async def aresults(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
+        """Like `results`, for coroutines."""
+        waits = pauses(timeout, f'the job group "{self.name}"')
+        while not (await self.astatus()).complete:
+            await asyncio.sleep(next(waits))
+        return read_results(await in_thread(lambda: self.app._engine().group_results(self.name)))
+
+    aopen = awaitable(open)
+    aclose = awaitable(close)
+    acancel = awaitable(cancel)
+    astatus = awaitable(status)
+
+    def __enter__(self) -> Self:
+        self.open()
+        return self
+
+    def __exit__(self, raised: object, *_: object) -> None:
+        if raised is None:
+            self.close()
+
+
+def name_of(group: Group | str) -> str:
+    return group.name if isinstance(group, Group) else group

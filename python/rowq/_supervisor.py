@@ -1,0 +1,255 @@
+"""Keeps worker processes running, and serves their health and metrics.
+
+A process settles its own jobs before it ends, because only it holds their claims. Over a socket it
+sends its status as lines of JSON, and receives the numbers of signals.
+"""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any, TypeAlias
+
+from ._app import logger
+from ._errors import ConfigError
+
+Status: TypeAlias = dict[str, Any]
+
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+STARTING: Status = {
+    "state": "starting",
+    "live": True,
+    "ready": False,
+    "problems": ["the worker is starting"],
+    "reason": "",
+    "metrics": "",
+}
+_TICK = 0.05
+_EXIT_TIME = 15  # seconds in which a process must exit once its jobs have ended
+_MAX_SILENCE = 60  # seconds without a status, which needs no GIL, until it counts as hung
+
+
+class _Process:
+    def __init__(self, command: list[str], slot: int) -> None:
+        self._channel, theirs = socket.socketpair()
+        self._channel.setblocking(False)
+        with theirs:
+            self._child = subprocess.Popen(
+                [*command, str(slot), str(theirs.fileno())],
+                pass_fds=[theirs.fileno()],
+                stdin=subprocess.DEVNULL,
+                process_group=0,
+            )
+        self.pid = self._child.pid
+        self.status = STARTING
+        self._received = b""
+        self._silence = 0.0  # counted in ticks, because the supervisor may have been paused too
+
+    def send(self, number: int) -> None:
+        with contextlib.suppress(OSError):
+            self._channel.send(bytes([number]))
+        if self.status is STARTING:  # it may still be importing the app
+            self._child.terminate()
+
+    def kill(self) -> None:
+        self._child.kill()
+
+    def poll(self) -> int | None:
+        """Updates `status`, and returns the exit status once the process has ended."""
+        code = self._child.poll()
+        with contextlib.suppress(OSError):
+            while chunk := self._channel.recv(1 << 20):
+                self._received += chunk
+        *lines, self._received = self._received.split(b"\n")
+        if lines:
+            self.status = json.loads(lines[-1])
+        self._silence = 0 if lines or self.status is STARTING else self._silence + _TICK
+        if self._silence > (_EXIT_TIME if self.status["state"] == "stopping" else _MAX_SILENCE):
+            logger.error("process %d does not respond, and is killed", self.pid)
+            self.kill()
+        if code is not None:
+            self._channel.close()
+            with contextlib.suppress(OSError):
+                os.killpg(self.pid, signal.SIGKILL)  # what its tasks have started
+        return code
+
+
+class _Slot:
+    """One process that takes jobs, and at most one predecessor that finishes its own."""
+
+    def __init__(self) -> None:
+        self.active: _Process | None = None
+        self.retiring: _Process | None = None
+        self.next_start = 0.0
+        self.failed_starts = 0
+        self.drained = False
+        self.health = STARTING  # a planned replacement does not change it
+
+
+class Supervisor:
+    def __init__(self, command: list[str], processes: int, grace: float, drain: bool) -> None:
+        self._command = command
+        self._grace = grace
+        self._drain = drain
+        self._slots = [_Slot() for _ in range(processes)]
+        self._deadline: float | None = None  # set once it is stopping
+        self._has_run = False
+        self._exit_status = 0
+
+    def run(self) -> int:
+        signals: list[int] = []
+        for number in STOP_SIGNALS:
+            signal.signal(number, lambda received, _: signals.append(received))
+        while self._processes() or not (
+            self._deadline or all(slot.drained for slot in self._slots)
+        ):
+            while signals:
+                self._stop(signals.pop())
+            for index, slot in enumerate(self._slots):
+                self._check(slot)
+                if not (slot.active or slot.drained or self._deadline):
+                    self._start(slot, index)
+            if self._deadline and time.monotonic() > self._deadline:
+                for process in self._processes():
+                    process.kill()
+            time.sleep(_TICK)
+        return self._exit_status
+
+    def status(self) -> Status:
+        """May be called from any thread."""
+        health = [slot.health for slot in self._slots]
+        problems = {problem for one in health for problem in one["problems"]}
+        return {
+            "state": "stopping" if self._deadline else "running" if self._has_run else "starting",
+            "live": True,  # the supervisor replaces a process that is not
+            "ready": not self._deadline and any(one["ready"] for one in health),
+            "problems": ["the worker is stopping"] if self._deadline else sorted(problems),
+            "metrics": merge_metrics([one["metrics"] for one in health]),
+        }
+
+    def _processes(self) -> list[_Process]:
+        return [one for slot in self._slots for one in (slot.active, slot.retiring) if one]
+
+    def _stop(self, number: int) -> None:
+        grace = 0 if self._deadline else self._grace
+        if self._has_run and grace:
+            logger.info("stopping; tasks have %g s to finish, or until the next signal", grace)
+        self._deadline = min(time.monotonic() + grace + _EXIT_TIME, self._deadline or float("inf"))
+        for process in self._processes():
+            process.send(number)
+
+    def _start(self, slot: _Slot, index: int) -> None:
+        try:
+            if time.monotonic() >= slot.next_start:
+                slot.active = _Process(self._command, index)
+        except OSError as error:
+            logger.error("cannot start a process: %s", error)
+            self._start_failed(slot, 1)
+
+    def _start_failed(self, slot: _Slot, code: int) -> None:
+        slot.next_start = time.monotonic() + min(0.5 * 2 ** min(slot.failed_starts, 5), 10)
+        slot.failed_starts += 1
+        if not self._has_run and code > 0:  # the options or the database are wrong
+            self._exit_status = code
+            self._stop(signal.SIGTERM)
+
+    def _check(self, slot: _Slot) -> None:
+        if slot.retiring and slot.retiring.poll() is not None:
+            slot.retiring = None
+        if (process := slot.active) is None:
+            return
+        code = process.poll()
+        if process.status is not STARTING:
+            self._has_run, slot.failed_starts = True, 0
+        reason = process.status["reason"]
+        if process.status["state"] == "running" or (reason and slot.retiring):
+            slot.health = process.status
+        if reason and (code is not None or not slot.retiring):
+            logger.warning("process %d is replaced, because %s", process.pid, reason)
+            slot.active, slot.retiring = None, process if code is None else slot.retiring
+        elif code is not None:
+            self._exited(slot, process, code)
+
+    def _exited(self, slot: _Slot, process: _Process, code: int) -> None:
+        slot.active, slot.health = None, STARTING
+        slot.drained = self._drain and code == 0 and process.status["state"] == "stopping"
+        if process.status is STARTING and not self._deadline:
+            self._start_failed(slot, code)
+        if not (slot.drained or self._deadline):
+            how = f"status {code}" if code >= 0 else f"signal {-code} ({signal.strsignal(-code)})"
+            logger.error("process %d has ended with %s, and is restarted", process.pid, how)
+
+
+def merge_metrics(texts: list[str]) -> str:
+    """Joins texts in Prometheus's format. The label `process` tells several apart."""
+    if len(texts) == 1:
+        return texts[0]
+    families: dict[str, dict[str, None]] = {}
+    for index, text in enumerate(texts):
+        family: dict[str, None] = {}
+        for line in text.split("\n"):
+            if line.startswith("#"):
+                family = families.setdefault(line.split()[2], {})
+                family[line] = None
+            elif sample := re.fullmatch(r"(\w+)(?:\{(.+)\})? (\S+)", line):
+                labels = ",".join(filter(None, [sample[2], f'process="{index}"']))
+                family[f"{sample[1]}{{{labels}}} {sample[3]}"] = None
+    return "".join(f"{line}\n" for family in families.values() for line in family)
+
+
+def _response(path: str, status: Status) -> tuple[int, str, str]:
+    if path == "/metrics":
+        return 200, "text/plain; version=0.0.4; charset=utf-8", status["metrics"]
+    if path not in ("/healthz", "/readyz"):
+        return 404, "text/plain", "rowq-worker serves /metrics, /healthz and /readyz\n"
+    health = {name: status[name] for name in ("state", "live", "ready", "problems")}
+    passed = status["live" if path == "/healthz" else "ready"]
+    return 200 if passed else 503, "application/json", json.dumps(health) + "\n"
+
+
+@contextlib.contextmanager
+def listening(address: str | None, status: Callable[[], Status]) -> Iterator[None]:
+    if address is None:
+        yield
+        return
+    host, colon, port = address.rpartition(":")
+    if not (colon and port.isdecimal() and int(port) < 65_536):
+        raise ConfigError("--listen: expected HOST:PORT, such as 127.0.0.1:9464")
+
+    class Server(ThreadingHTTPServer):
+        address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
+
+    class Handler(BaseHTTPRequestHandler):
+        timeout = 10
+
+        def do_GET(self) -> None:
+            code, content_type, body = _response(self.path.partition("?")[0], status())
+            self.send_response(code)
+            self.send_header("Content-Type", content_type)
+            self.end_headers()
+            if self.command == "GET":
+                self.wfile.write(body.encode())
+
+        do_HEAD = do_GET
+
+        def log_message(self, format: str, *args: object) -> None:
+            pass
+
+    try:
+        server = Server((host.strip("[]"), int(port)), Handler)
+    except OSError as error:
+        raise ConfigError(f"cannot listen on {address}: {error.strerror}") from None
+    with server:
+        threading.Thread(target=server.serve_forever, args=[0.1], daemon=True).start()
+        logger.info("listening on http://%s:%d", host or "0.0.0.0", server.server_port)
+        try:
+            yield
+        finally:
+            server.shutdown()

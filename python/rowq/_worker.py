@@ -1,0 +1,312 @@
+"""Runs an app's tasks in this process."""
+
+from __future__ import annotations
+
+import asyncio
+import atexit
+import contextlib
+import contextvars
+import dataclasses
+import os
+import sys
+import threading
+import traceback
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from types import CoroutineType
+from typing import Any, Self
+
+from . import _native
+from ._app import App, Handler, forward_log, logger
+from ._delivery import Delivery, current, encode_final, interruption_error
+from ._errors import ArgumentError, ConfigError, DeadLetter, Retry, Snooze, Suspended
+from ._values import Duration, microseconds
+from ._waiting import in_thread
+
+_TICK = 0.05  # seconds between checks for log lines, and for coroutines to cancel
+
+
+@dataclass(frozen=True, kw_only=True)
+class WorkerOptions:
+    """The options of a `Worker`, which `rowq-worker` has as flags.
+
+    - `queues`: they take turns. Default: those that the app's tasks and schedules name.
+    - `workers`: how many tasks run at once.
+    - `fair`: the partition keys take turns.
+    - `drain`: ends the worker when no job is due, running, scheduled or retrying.
+    - `grace`: how long tasks may continue when the worker stops.
+    - `lease`: the time until the jobs of a crashed process run again. At least 1 s.
+    - `poll_interval`: the longest pause between two looks at an idle queue.
+    - `stuck_after`: how long a task may continue after its timeout.
+    """
+
+    queues: Sequence[str] = ()
+    workers: int = 8
+    fair: bool = False
+    drain: bool = False
+    grace: Duration = 30
+    lease: Duration = 30
+    poll_interval: Duration = 1
+    stuck_after: Duration = 10
+
+
+class Worker:
+    """Runs tasks in the background of this process, within `with` or `async with`.
+
+    Each `def` has a thread. All `async def` share an event loop: that of `async with`, or else one
+    of the worker's own. Only `rowq-worker` can end a task that ignores its timeout. A worker
+    starts once, and stops at the latest when the interpreter exits.
+    """
+
+    def __init__(self, app: App, options: WorkerOptions | None = None) -> None:
+        self._app = app
+        self._options = options or WorkerOptions()
+        self._process = 0  # the one that has started it
+        self._ended = threading.Event()
+        self._lock = threading.Lock()  # guards the next three
+        self._threads = self._busy_threads = 0
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._own_loop: threading.Thread | None = None
+        self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
+        self._on_error: Callable[[BaseException], None] | None = None
+
+    def start(self) -> None:
+        """Checks the table and starts the threads. Raises `ConfigError`, and as `App` does."""
+        self._start(_native.Mode.EMBEDDED, -1, {})
+
+    def wait(self, timeout: Duration | None = None) -> bool:
+        """Waits until the worker has stopped or drained. False after `timeout`."""
+        return self._ended.wait(None if timeout is None else microseconds(timeout, "timeout") / 1e6)
+
+    def stop(self) -> None:
+        """Starts no more jobs, waits for the grace period at most, and then cancels coroutines.
+
+        A thread that is still running keeps its job until it ends or the process exits.
+        """
+        if self._process == os.getpid():
+            self._native.request_stop()
+            self.wait(microseconds(self._options.grace, "grace") / 1e6 + 1)
+
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    async def __aenter__(self) -> Self:
+        self._loop = asyncio.get_running_loop()
+        await in_thread(self.start)
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await in_thread(self.stop)
+
+    def _start(self, mode: _native.Mode, control: int, process_options: dict[str, Any]) -> None:
+        app, options = self._app, dataclasses.asdict(self._options)
+        if self._process:
+            raise ConfigError("this worker has been started before: create another")
+        if not app._handlers:
+            raise ConfigError("the app has no tasks: import the modules that declare them")
+        if not isinstance(options["workers"], int) or not 1 <= options["workers"] <= 10_000:
+            raise ConfigError("workers must be between 1 and 10,000")
+        for name in ("grace", "lease", "poll_interval", "stuck_after"):
+            options[name] = microseconds(options[name], name)
+        options["queues"] = options["queues"] or sorted(app._queues())
+        self._engine = app._engine()
+        if self._engine.url.startswith("sqlite::memory:"):
+            raise ConfigError("a worker cannot share an in-memory database: use a file")
+        kinds = [{"kind": kind, **one.policy} for kind, one in app._handlers.items()]
+        schedules = [] if app._test_queue else list(app._schedules.values())
+        try:
+            self._native = _native.Worker(self._engine, options | process_options, kinds, schedules)
+        finally:
+            forward_log(self._engine)
+        self._process = os.getpid()
+        atexit.register(self._stop_at_exit)
+        self._threads = 1
+        _spawn(self._watch, mode, control)
+        _spawn(self._tick)
+        _spawn(self._serve)
+
+    def _stop_at_exit(self) -> None:
+        if self._process == os.getpid():
+            try:
+                if not self._native.grace_is_over:
+                    self.stop()
+            finally:
+                self._native.abandon()
+
+    def _watch(self, mode: _native.Mode, control: int) -> None:
+        try:
+            self._native.watch(mode, control)
+            if self._loop and self._own_loop:
+                self._loop.call_soon_threadsafe(self._loop.stop)
+                self._own_loop.join(1)
+            forward_log(self._engine)
+        finally:
+            atexit.unregister(self._stop_at_exit)
+            self._ended.set()
+
+    def _tick(self) -> None:
+        while not self._ended.wait(_TICK):
+            is_exiting = self._native.is_exiting
+            forward_log(self._engine)
+            if is_exiting:
+                self._native.block_python()
+            if self._loop and self._coroutines:
+                with contextlib.suppress(RuntimeError):  # the application has closed its loop
+                    self._loop.call_soon_threadsafe(self._cancel_interrupted)
+
+    def _serve(self) -> None:
+        take, handlers = self._native.take, self._app._handlers
+        while (job := take()) is not None:
+            handler = handlers[job.kind]
+            if handler.is_async:
+                self._pass_to_loop(job, handler)
+            elif self._threads >= self._options.workers:
+                contextvars.Context().run(self._run, job, handler)
+            else:
+                self._keep_a_thread_free()
+                contextvars.Context().run(self._run, job, handler)
+                with self._lock:
+                    self._busy_threads -= 1
+
+    def _keep_a_thread_free(self) -> None:
+        with self._lock, contextlib.suppress(RuntimeError):  # the system has no more threads
+            self._busy_threads += 1
+            if self._busy_threads == self._threads < self._options.workers:
+                _spawn(self._serve)
+                self._threads += 1
+
+    def _run(self, job: _native.Job, handler: Handler) -> None:
+        try:
+            value = None
+            with self._enter(job):
+                value = handler.task._run(job.payload)
+                if isinstance(value, CoroutineType):  # a decorator has hidden an `async def`
+                    value = asyncio.run_coroutine_threadsafe(
+                        self._cancellable(job, value), self._event_loop()
+                    ).result()
+            _ack(job, value)
+        except BaseException as error:
+            self._fail(job, handler, error)
+
+    def _enter(self, job: _native.Job) -> contextlib.AbstractContextManager[object]:
+        current.set(delivery := Delivery(self._app, job))
+        if not self._app._middleware:
+            return contextlib.nullcontext()
+        with contextlib.ExitStack() as stack:
+            for manager in self._app._middleware:
+                stack.enter_context(manager(delivery))
+            return stack.pop_all()
+
+    def _event_loop(self) -> asyncio.AbstractEventLoop:
+        with self._lock:
+            if self._loop is None:
+                loop = asyncio.new_event_loop()
+                self._own_loop, self._loop = _spawn(_run_loop, loop), loop
+            return self._loop
+
+    def _pass_to_loop(self, job: _native.Job, handler: Handler) -> None:
+        try:
+            loop = self._event_loop()
+            loop.call_soon_threadsafe(lambda: loop.create_task(self._run_async(job, handler)))
+        except (RuntimeError, OSError):
+            logger.exception("the worker stops, because it has no event loop")
+            self._native.request_stop()
+            job.snooze(0)
+
+    async def _run_async(self, job: _native.Job, handler: Handler) -> None:
+        try:
+            value = None
+            with self._enter(job):
+                value = await self._cancellable(job, handler.task._run(job.payload))
+            _ack(job, value)
+        except BaseException as error:
+            self._fail(job, handler, error)
+
+    async def _cancellable(self, job: _native.Job, coroutine: Awaitable[object]) -> object:
+        running = asyncio.current_task()
+        assert running is not None
+        self._coroutines[running] = job
+        try:
+            return await coroutine
+        except asyncio.CancelledError as error:
+            if cause := job.interruption:
+                raise interruption_error(cause) from error
+            raise
+        finally:
+            del self._coroutines[running]
+
+    def _cancel_interrupted(self) -> None:
+        for running, job in self._coroutines.items():
+            if job.interruption not in ("", "stopping") and not running.cancelling():
+                running.cancel()
+
+    def _fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
+        if os.getpid() != self._process:  # the task has forked, and the child has come back
+            os._exit(
+                error.code if isinstance(error, SystemExit) and isinstance(error.code, int) else 1
+            )
+        delay = -1
+        try:
+            if isinstance(error, (Retry, Snooze)):
+                delay = microseconds(error.delay, "the delay")
+        except ConfigError as invalid:
+            error = invalid
+        if isinstance(error, (Snooze, Suspended)):
+            return job.snooze(max(delay, 0))
+        # A newer or older release of the task may accept arguments that this one does not.
+        retried = isinstance(error, (Retry, ArgumentError, handler.retry_on))
+        dies = isinstance(error, DeadLetter) or not retried
+        trace = ""
+        try:
+            error = _without_own_frames(error)
+            trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
+            if self._on_error:
+                self._on_error(error)
+            if not isinstance(error, Retry):
+                event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
+                logger.error(
+                    "job %s (%s) has raised",
+                    job.id,
+                    job.kind,
+                    exc_info=error,
+                    extra={"rowq": event},
+                )
+        except Exception:  # a faulty log handler must not cost the job its outcome
+            sys.excepthook(*sys.exc_info())
+        job.fail(f"{RAISED}{class_path(type(error))}", trace, dies, delay)
+
+
+RAISED = "the task raised "
+
+
+def class_path(kind: type) -> str:
+    return f"{kind.__module__}.{kind.__qualname__}".removeprefix("builtins.")
+
+
+def _without_own_frames(error: BaseException) -> BaseException:
+    frames = error.__traceback__
+    while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") == "rowq":
+        frames = frames.tb_next
+    return error.with_traceback(frames)
+
+
+def _ack(job: _native.Job, value: object) -> None:
+    job.ack(encode_final(value, "the task's result") if job.keeps_result else "")
+
+
+def _spawn(target: Callable[..., None], *args: object) -> threading.Thread:
+    thread = threading.Thread(target=target, args=args, name="rowq", daemon=True)
+    thread.start()
+    return thread
+
+
+def _run_loop(loop: asyncio.AbstractEventLoop) -> None:
+    with asyncio.Runner(loop_factory=lambda: loop):
+        while True:
+            # asyncio lets these escape from any task, such as one that a job has created.
+            with contextlib.suppress(SystemExit, KeyboardInterrupt):
+                return loop.run_forever()

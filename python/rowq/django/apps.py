@@ -1,0 +1,6 @@
+from django.apps import AppConfig
+
+
+class RowqConfig(AppConfig):  # type: ignore[misc]
+    name = "rowq.django"
+    label = "rowq"

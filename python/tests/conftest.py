@@ -1,0 +1,110 @@
+"""Fixtures for tests against the installed wheel. `tools/servers run` provides the servers."""
+
+import contextlib
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+import rowq
+
+SERVERS = ["sqlite", "postgres", "mariadb", "mysql"]
+BIN = Path(sys.executable).parent
+SOON = 60  # seconds; only a failing test waits this long
+
+
+def on(*servers):
+    return pytest.mark.parametrize("server", servers or SERVERS)
+
+
+def eventually(condition, limit=SOON):
+    deadline = time.monotonic() + limit
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "the condition did not come true"
+        time.sleep(0.02)
+    return value
+
+
+def mysql_arguments(url):
+    parts = urlsplit(url)
+    return {
+        "host": parts.hostname,
+        "port": parts.port,
+        "user": parts.username,
+        "password": parts.password,
+        "database": parts.path[1:],
+    }
+
+
+def postgres_arguments(url):
+    parts = urlsplit(url)
+    query = {key: values[-1] for key, values in parse_qs(parts.query).items()}
+    return {
+        "user": parts.username,
+        "password": parts.password,
+        "host": parts.hostname,
+        "port": parts.port,
+        "dbname": parts.path[1:],
+    } | query
+
+
+@pytest.fixture
+def server():
+    return "sqlite"
+
+
+@pytest.fixture
+def url(server, tmp_path, monkeypatch):
+    """An empty database, which is also the default of apps and commands."""
+    monkeypatch.chdir(tmp_path)
+    if server == "sqlite":
+        address = f"sqlite:{tmp_path}/rowq.db"
+    elif base := os.environ.get(f"ROWQ_TEST_{server.upper()}"):
+        database = rowq._app.new_engine(base, "unused", is_temporary=True)
+        address = database.url
+    else:
+        (pytest.fail if os.environ.get("ROWQ_REQUIRE") else pytest.skip)(f"no {server} server")
+    monkeypatch.setenv("ROWQ_DB", address)
+    yield address
+
+
+@pytest.fixture
+def app(url):
+    with contextlib.closing(rowq.App()) as made:
+        yield made
+
+
+def drain(app, **options):
+    with rowq.Worker(app, rowq.WorkerOptions(drain=True, poll_interval=0.05, **options)) as worker:
+        assert worker.wait(SOON)
+
+
+def command(name, *arguments, status=0, **options):
+    ended = subprocess.run(
+        [BIN / name, *map(str, arguments)], capture_output=True, text=True, timeout=SOON, **options
+    )
+    assert ended.returncode == status, ended.stdout + ended.stderr
+    return ended.stdout if status == 0 else ended.stdout + ended.stderr
+
+
+@pytest.fixture
+def start(url, monkeypatch):
+    """Starts a program in the background, where it can import worker_tasks."""
+    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parent))
+    started = []
+
+    def start_one(name, *arguments):
+        with open("log", "a") as log:
+            started.append(subprocess.Popen([BIN / name, *map(str, arguments)], stderr=log))
+        return started[-1]
+
+    yield start_one
+    for process in started:
+        process.kill()
+        process.wait()
+    if started:
+        print(Path("log").read_text()[-5_000:])

@@ -1,0 +1,253 @@
+"""rowq-worker, and processes that fork, exit, hang, leak or are killed."""
+
+import os
+import random
+import re
+import signal
+from pathlib import Path
+
+import httpx
+import pytest
+
+from conftest import SOON, command, eventually, on
+
+FAST = ("--poll-interval", "50ms")
+
+
+@pytest.fixture
+def work(start):
+    return lambda *flags: start("rowq-worker", "worker_tasks", *FAST, *flags)
+
+
+@pytest.fixture
+def push(app):
+    return lambda kind, **arguments: app.external(kind).using(keep_result=True).enqueue(**arguments)
+
+
+def runs(prefix=""):
+    """Returns the name, process and attempt of each start."""
+    lines = Path("runs").read_text().split("\n")[:-1] if Path("runs").exists() else []
+    return [
+        (name, int(pid), int(n))
+        for name, pid, n in map(str.split, lines)
+        if name.startswith(prefix)
+    ]
+
+
+def is_gone(pid):
+    try:
+        return ") Z" in Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return True
+
+
+@on()
+@pytest.mark.parametrize("seconds", [4, pytest.param(10, marks=pytest.mark.slow)])
+def test_a_task_that_holds_the_gil_beyond_its_lease_runs_once(work, push, seconds):
+    job = push("hold_gil", seconds=seconds)
+    assert work("--processes", 2, "--lease", 2, "--drain").wait(SOON) == 0
+    assert job.status().state == "done"
+    assert len(runs()) == 1
+
+
+@on()
+@pytest.mark.parametrize("fault", ["subprocess", "gil", "leak"])
+def test_a_faulty_task_costs_its_process_and_no_attempt_of_another_job(work, push, fault):
+    innocent = push("wait", name="innocent")
+    work("--stuck-after", 0.2, "--grace", 0.2, "--max-memory", "120M")
+    eventually(runs)
+    culprit = push("leak", megabytes=2_000) if fault == "leak" else push("hang", how=fault)
+    eventually(lambda: len(runs("innocent")) == 2 and culprit.status().state == "dead")
+    assert ("MiB of memory" if fault == "leak" else "timed out") in culprit.status().error
+    (_, first, _), (_, second, attempt) = runs("innocent")
+    assert first != second and attempt == 1
+    assert all(is_gone(name.removeprefix("child:")) for name, *_ in runs("child:"))
+    eventually(lambda: is_gone(first))
+    Path("go").touch()
+    innocent.result(SOON)
+
+
+@pytest.mark.parametrize("limit", [("--max-jobs", 2), ("--max-memory", "200M")])
+def test_a_process_that_is_replaced_in_good_time_finishes_its_jobs(work, push, limit):
+    long = push("wait", name="long")
+    work("--grace", 0, *limit)
+    push("leak", megabytes=200).result(SOON)
+    push("note", name="next").result(SOON)
+    Path("go").touch()
+    long.result(SOON)
+    assert len(runs()) == len({pid for _, pid, _ in runs()}) == 2
+
+
+@pytest.mark.parametrize("processes", [0, 1])
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_signal_lets_running_tasks_finish(work, push, number, processes):
+    running, later = push("wait", name="a"), push("note", name="b")
+    worker = work("--processes", processes, "--workers", 1, "--listen", "127.0.0.1:0")
+    eventually(runs)
+    worker.send_signal(number)
+    eventually(lambda: get("/readyz").json()["state"] == "stopping" and later.show().state == "due")
+    Path("go").touch()
+    assert worker.wait(SOON) == 0
+    assert running.status().state == "done"
+
+
+@pytest.mark.parametrize(
+    ("processes", "numbers"),
+    [
+        (0, [signal.SIGTERM, signal.SIGINT]),
+        (1, [signal.SIGTERM, signal.SIGINT]),
+        (1, [signal.SIGKILL]),
+    ],
+)
+def test_a_second_signal_or_the_end_of_the_supervisor_gives_jobs_back(
+    work, push, processes, numbers
+):
+    jobs = [push("wait", name="a"), push("wait_async", name="b")]
+    worker = work("--processes", processes, "--grace", "1h")
+    eventually(lambda: len(runs()) == 2)
+    for number in numbers:
+        worker.send_signal(number)
+    eventually(lambda: is_gone(runs()[0][1]))
+    assert [(job.show().state, job.show().attempt) for job in jobs] == [("due", 1)] * 2
+    assert runs("cleanup")
+
+
+def get(path):
+    address = eventually(lambda: re.search(r"listening on (\S+)", Path("log").read_text()))[1]
+    return httpx.get(address + path, trust_env=False)
+
+
+def test_health_and_metrics_cover_all_processes_while_one_holds_the_gil(work, push):
+    work("--processes", 2, "--listen", "127.0.0.1:0")
+    push("hold_gil", seconds=600)
+    eventually(runs)
+    eventually(lambda: all(f'process="{i}"' in get("/metrics").text for i in (0, 1)))
+    eventually(
+        lambda: re.search(r'state="running".*\} 1$|in_flight.*\} 1$', get("/metrics").text, re.M)
+    )
+    types = re.findall(r"# TYPE (\S+)", get("/metrics").text)
+    assert len(types) == len(set(types))
+    assert [get(path).status_code for path in ("/healthz", "/readyz", "/")] == [200, 200, 404]
+
+
+@pytest.mark.parametrize("processes", [0, 1])
+def test_a_task_may_use_a_process_pool(work, push, processes):
+    work("--processes", processes)
+    assert [push("pool").result(SOON) for _ in range(3)] == [[1, 2]] * 3
+
+
+def test_a_worker_that_cannot_start_says_why_and_exits(start, monkeypatch):
+    assert "no module typo" in command("rowq-worker", "typo", status=2)
+    assert "lease" in command("rowq-worker", "worker_tasks", "--lease", "1ms", status=2)
+    monkeypatch.setenv("ROWQ_DB", "postgresql://me:secret@127.0.0.1:1/db")
+    said = command("rowq-worker", "worker_tasks", status=1)
+    assert "cannot connect" in said and "secret" not in said
+
+
+@on()
+def test_both_sides_of_a_fork_can_enqueue(start):
+    script = """
+import asyncio, os, sys, worker_tasks as t
+asyncio.run(t.nothing.aenqueue())
+children = [os.fork() for _ in range(2)]
+for _ in range(10):
+    t.nothing.enqueue()
+    asyncio.run(t.nothing.aenqueue())
+if children[1]:
+    assert all(os.waitpid(pid, 0)[1] == 0 for pid in children if pid)
+"""
+    command("python", "-c", script)
+    assert len(command("rowq", "--json", "ls", "--limit", 1_000).splitlines()) == 1 + 4 * 20
+
+
+def test_pythons_sqlite_module_does_not_break_the_locks_of_the_extension(start):
+    script = """
+import os, rowq, sqlite3, worker_tasks as t
+t.nothing.enqueue()
+other = sqlite3.connect("rowq.db")
+other.execute("SELECT * FROM rowq_jobs").fetchall()
+other.close()
+for _ in range(100):
+    t.nothing.enqueue()
+os._exit(0)
+"""
+    command("python", "-c", script)
+    assert len(command("rowq", "--json", "ls", "--limit", 1_000).splitlines()) == 101
+
+
+def test_a_second_copy_of_sqlite_is_refused(url):
+    script = """
+import ctypes, importlib.util, os, sqlite3
+package = importlib.util.find_spec("rowq").submodule_search_locations[0]
+ctypes.CDLL(package + ".libs/libsqlite3.so.0", os.RTLD_GLOBAL)
+import rowq
+rowq.App().external("x").enqueue()
+"""
+    assert "private copy of SQLite" in command("python", "-c", script, status=1)
+    assert not Path("rowq.db").exists()
+
+
+@on("mysql")
+@pytest.mark.parametrize(
+    "program", [("python", "-c", "import rowq; rowq.App().send_event('x')"), ("rowq", "init")]
+)
+def test_the_default_login_of_mysql_needs_no_library_of_the_host(url, program):
+    command(*program, env=os.environ | {"LD_DEBUG": "files", "LD_DEBUG_OUTPUT": "loaded"})
+    loaded = re.findall(
+        r"calling init: (\S+)", "".join(f.read_text() for f in Path().glob("loaded.*"))
+    )
+    assert any("caching_sha2_password" in name for name in loaded)
+    assert all("site-packages/rowq" in name for name in loaded if "mariadb" in name)
+
+
+@on()
+@pytest.mark.parametrize("exits", [4, pytest.param(52, marks=pytest.mark.slow)])
+def test_the_interpreter_exits_with_a_running_worker(start, exits):
+    script = """
+import random, sys, threading, time, rowq, worker_tasks as t
+def keep_pushing():
+    while True:
+        t.app.enqueue_many([t.nothing.prepare(), t.nothing_async.prepare(), t.busy.prepare("x")])
+rowq.Worker(t.app, rowq.WorkerOptions(grace=random.choice([0, 5]))).start()
+threading.Thread(target=keep_pushing, daemon=True).start()
+time.sleep(random.random() / 10)
+"""
+    endings = {"pass": 0, "sys.exit(3)": 3, "1 / 0": 1, "raise KeyboardInterrupt": -signal.SIGINT}
+    for ending, status in [*endings.items()] * (exits // 4):
+        assert "Fatal" not in command("python", "-c", script + ending, status=status)
+
+
+@on()
+@pytest.mark.parametrize("jobs", [pytest.param(10_000, marks=pytest.mark.slow)])
+def test_no_job_is_lost_when_processes_are_killed(app, work, jobs):
+    app.enqueue_many(app.external("busy").prepare(name=i) for i in range(jobs))
+    worker = work("--processes", 4, "--lease", 2, "--drain")
+    children = Path(f"/proc/{worker.pid}/task/{worker.pid}/children")
+    kills = 0
+    for done in range(300, jobs - 1_000, 450):
+        eventually(lambda done=done: len(runs()) >= done)
+        os.kill(
+            int(random.choice(eventually(lambda: children.read_text().split()))), signal.SIGKILL
+        )
+        kills += 1
+    assert worker.wait(5 * SOON) == 0
+    assert {int(name) for name, *_ in runs()} == set(range(jobs))
+    assert len(runs()) <= jobs + kills * 200
+    assert command("rowq", "--json", "ls") == ""
+
+
+@pytest.mark.slow
+def test_memory_is_flat_over_a_million_tasks(app, work, push):
+    worker = work("--processes", 0)
+    jobs = [app.external("nothing").prepare()] * 45_000 + [
+        app.external("nothing_async").prepare()
+    ] * 5_000
+    kib = []
+    for _ in range(20):
+        app.enqueue_many(jobs)
+        push("nothing").result(SOON)
+        kib.append(
+            int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{worker.pid}/status").read_text())[1])
+        )
+    print(kib)
+    assert min(kib[-5:]) < max(kib[:10]) + 1_024  # 4 bytes per task would exceed it

@@ -1,0 +1,281 @@
+"""Tasks, their options and outcomes, workflows and the testing kit."""
+
+import asyncio
+import contextlib
+import json
+import threading
+import time
+from datetime import datetime, timedelta
+
+import pytest
+
+import rowq
+from conftest import SOON, command, drain, eventually, on
+
+
+@on()
+def test_functions_and_coroutines_get_their_arguments_and_return_results(app):
+    @app.task(keep_result=True)
+    def spread(a, /, b=2, *rest, c=3, **more):
+        return [a, b, rest, c, more]
+
+    @app.task(keep_result=True, queue="other")
+    async def describe(self):
+        job = rowq.current_job()
+        return [self, job.attempt, job.queue, job.partition_key, job.headers]
+
+    jobs = app.enqueue_many([spread.prepare(1), spread.prepare(None, 2**70, 5, d="\0\N{ROCKET}")])
+    jobs.append(asyncio.run(describe.using(partition_key=7, headers={"h": [1]}).aenqueue(self=1.5)))
+    drain(app)
+    assert [job.result(0) for job in jobs] == [
+        [1, 2, [], 3, {}],
+        [None, 2**70, [5], 3, {"d": "\0\N{ROCKET}"}],
+        [1.5, 1, "other", "7", {"h": [1]}],
+    ]
+
+
+@on()
+@pytest.mark.parametrize("claim", ["lease", "row-lock", "advisory"])
+def test_workers_bounds_the_tasks_of_all_queues_and_is_reached(app, claim):
+    command("rowq", "init", "--claim", claim)
+    together, slots = threading.Barrier(4), threading.Semaphore(4)
+
+    @app.task(max_attempts=1)
+    def meet():
+        assert slots.acquire(blocking=False)
+        together.wait(SOON)
+        slots.release()
+
+    app.enqueue_many(meet.using(queue="ab"[i < 3]).prepare() for i in range(20))
+    drain(app, workers=4, queues=["a", "b"])
+    assert command("rowq", "--json", "ls") == ""
+
+
+def test_coroutines_share_the_applications_loop(app):
+    async def main():
+        together = asyncio.Barrier(201)
+
+        @app.task
+        async def meet():
+            await together.wait()
+
+        await app.aenqueue_many([meet.prepare()] * 200)
+        threads = threading.active_count()
+        async with rowq.Worker(app, rowq.WorkerOptions(workers=200)):
+            await asyncio.wait_for(together.wait(), SOON)
+            assert threading.active_count() < threads + 10
+
+    asyncio.run(main())
+
+
+def test_the_cli_and_python_run_each_others_jobs(app):
+    app.task(lambda a, b: a + b, kind="add", aliases=["sum"])
+    ours = app.external("shout").using(keep_result=True).enqueue(text="hi")
+    theirs = command("rowq", "push", "--kind", "sum", "--result", '{"a": 1, "b": 2}').strip()
+    drain(app)
+    command("rowq", "work", "--drain", "--exec", "tr a-z A-Z")
+    assert ours.result(0) == {"TEXT": "HI"}
+    assert command("rowq", "result", theirs).strip() == "3"
+
+
+@on()
+def test_a_failure_is_recorded_with_its_traceback_and_logged(app, caplog):
+    @app.task(max_attempts=2, backoff=(0, 0), keep_result=True)
+    def charge(card):
+        raise KeyError(f"no card {card}")
+
+    jobs = [charge.enqueue(card) for card in (1, 22)]
+    drain(app)
+    with pytest.raises(rowq.JobFailedError, match=r"(?s)is dead.*in charge.*KeyError: 'no card 1'"):
+        jobs[0].result(0)
+    assert len(jobs[0].show().errors) == 2
+    [group] = map(json.loads, command("rowq", "--json", "errors").splitlines())
+    assert group["summary"].startswith("KeyError")
+    assert sum(bool(record.exc_info) for record in caplog.records) == 4
+    assert {"opened", "failed"} & {record.rowq["event"] for record in caplog.records}
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize(
+    ("error", "state", "attempt"),
+    [
+        (OSError("\udc80\0"), "retrying", 2),
+        (ValueError(), "dead", 1),
+        (SystemExit(), "dead", 1),
+        (KeyboardInterrupt(), "dead", 1),
+        (asyncio.CancelledError(), "dead", 1),
+        (rowq.DeadLetter(), "dead", 1),
+        (rowq.Retry(60), "retrying", 2),
+        (rowq.Snooze(60), "scheduled", 1),
+        (rowq.Snooze("soon"), "dead", 1),
+    ],
+    ids=ascii,
+)
+def test_the_exception_chooses_the_outcome(app, rowq_queue, is_async, error, state, attempt):
+    def fail():
+        raise error
+
+    async def fail_async():
+        fail()
+
+    queue = rowq_queue(app)
+    job = app.task(fail_async if is_async else fail, retry_on=OSError, backoff=(60, 60)).enqueue()
+    queue.run(skip_delays=False, raise_errors=False)
+    assert (job.show().state, job.show().attempt) == (state, attempt)
+
+
+def test_jobs_that_cannot_run_are_kept_and_explained(app):
+    app.task(lambda a: {a}, kind="known", backoff=(60, 60), retry_on=())
+    unknown, misfit = app.external("unknown").enqueue(), app.external("known").enqueue(b=1)
+    unstorable = app.external("known").using(keep_result=True).enqueue(a=1)
+    garbled = [
+        app.job(command("rowq", "push", "--kind", "known", text).strip())
+        for text in ("{", "7", "[" * 99_999)
+    ]
+    with rowq.Worker(app):
+        eventually(lambda: all(job.show().errors for job in (misfit, unstorable, *garbled)))
+        eventually(lambda: "kind" in command("rowq", "explain", unknown.id))
+    assert (unknown.show().state, unknown.show().attempt) == ("due", 1)
+    assert misfit.show().state == "retrying"
+    assert "do not fit known(a)" in command("rowq", "explain", misfit.id)
+    assert {job.show().state for job in (unstorable, *garbled)} == {"dead"}
+
+
+def test_bad_input_raises_a_documented_error_and_stores_nothing(app):
+    task = app.task(lambda a=0: None, kind="task")
+    cycle = []
+    cycle.append(cycle)
+    for value in (object(), b"x", {1: 2}, {"at": [datetime.now()]}, float("nan"), cycle, "\udc80"):
+        with pytest.raises(rowq.EncodeError):
+            task.enqueue(value)
+    with pytest.raises(rowq.ArgumentError):
+        task.enqueue(1, 2)
+    for name in [*rowq.EnqueueOptions.__annotations__, "countdown"]:
+        for value in (object(), float("inf"), [[]], "\udc80"):
+            with pytest.raises(rowq.Error):
+                task.using(**{name: value}).enqueue()
+    for call in (
+        lambda: task.using(due_at=datetime.now()),
+        lambda: task.using(priority=2**70).enqueue(),
+        lambda: app.enqueue_many([task]),
+        lambda: app.enqueue_many([task.using(unique_key="k").prepare(), task.prepare()]),
+        lambda: app.schedule("s", task.prepare(), cron="61 * * * *"),
+        lambda: app.task(print, kind="task"),
+        lambda: app.task(retries=3),
+        rowq.current_job,
+    ):
+        with pytest.raises(rowq.ConfigError):
+            call()
+    assert command("rowq", "--json", "ls") == ""
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_timeouts_and_cancellations_interrupt_a_task(app, is_async):
+    def spin():
+        rowq.current_job().set_progress(0.5, "half")
+        while True:
+            rowq.current_job().raise_if_stop_requested()
+            time.sleep(0.01)
+
+    async def wait():
+        rowq.current_job().set_progress(0.5, "half")
+        await asyncio.Event().wait()
+
+    limited = app.task(wait if is_async else spin, kind="a", timeout=0.05, max_attempts=1).enqueue()
+    endless = app.task(wait if is_async else spin, kind="b").enqueue()
+    with rowq.Worker(app):
+        eventually(lambda: endless.show().progress == (0.5, "half"))
+        assert endless.cancel()
+        eventually(lambda: (limited.show().state, endless.show().state) == ("dead", "cancelled"))
+    assert "timed out" in limited.show().errors[0][0]
+
+
+def test_a_schedule_runs_within_the_middleware(app):
+    seen = []
+
+    @app.middleware
+    @contextlib.contextmanager
+    def trace(job):
+        seen.append(job)
+        yield
+        seen.append(job.headers["rowq_schedule"])
+
+    app.schedule("tick", app.task(lambda n: seen.append(n)).prepare(5), every=1)
+    with rowq.Worker(app, rowq.WorkerOptions(workers=1)):
+        eventually(lambda: seen[1:3] == [5, "tick"])
+    with pytest.raises(rowq.ConfigError, match="has ended"):
+        seen[0].step("late", print)
+
+
+@on()
+def test_groups_and_dependencies(app):
+    square = app.task(lambda n: n * n, kind="square")
+    total = app.task(
+        lambda: sum(one.get() for one in rowq.current_job().parents()), keep_result=True
+    )
+    with app.group("squares") as group:
+        app.enqueue_many(
+            square.using(group=group, unique_key=str(n)).prepare(n) for n in (1, 2, 2, 3)
+        )
+    last = total.using(after=[total.using(after_group=group).enqueue()]).enqueue()
+    with pytest.raises(rowq.WaitTimeoutError):
+        last.result(0.01)
+    with rowq.Worker(app):
+        assert asyncio.run(last.aresult(SOON)) == 14
+    assert [one.value for one in group.results()] == [1, 4, 9]
+
+
+@on()
+def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
+    calls = []
+
+    @app.task
+    async def child(n):
+        await rowq.current_job().asleep("nap", 60)
+        return await rowq.current_job().astep("double", asyncio.sleep, 0, 2 * n)
+
+    @app.task(keep_result=True)
+    def parent():
+        job = rowq.current_job()
+        job.step("first", calls.append, "once")
+        children = job.enqueue("children", [child.prepare(n) for n in (1, 2)])
+        with contextlib.suppress(BaseException):
+            job.sleep("a month", timedelta(days=30))
+        doubled = [one.get() for one in job.wait_for(children)]
+        if job.attempt == 1:
+            raise rowq.Retry(5)
+        with pytest.raises(rowq.ConfigError):
+            job.step("outer", job.sleep, "inner", 1)
+        with pytest.raises(rowq.WaitTimeoutError):
+            job.wait_for_event("never", 0)
+        return [*doubled, job.wait_for_event("approved", 60), job.attempt]
+
+    queue = rowq_queue(app, url)
+    job = parent.enqueue()
+    queue.run(timeout=SOON)
+    assert job.show().state == "waiting"
+    assert app.send_event("approved", {"by": "ada"})
+    queue.run(timeout=SOON)
+    assert job.result(0) == [2, 4, {"by": "ada"}, 2]
+    assert calls == ["once"] and len(queue.enqueued(child)) == 2
+
+
+def test_the_fixture_asserts_on_pushes_and_skips_delays(app, rowq_queue, tmp_path):
+    order = []
+    invert = app.task(lambda n: order.append(1 / n))
+    queue = rowq_queue(app)
+    for n, days in ((1, 9), (2, 3), (4, 0)):
+        invert.using(delay=timedelta(days=days)).enqueue(n)
+    queue.assert_enqueued(invert, n=2)
+    with pytest.raises(AssertionError):
+        queue.assert_enqueued(invert, 3)
+    queue.run(skip_delays=False)
+    assert order == [0.25]
+    queue.run()
+    assert order == [0.25, 0.5, 1]
+    job = invert.enqueue(0)
+    with pytest.raises(ZeroDivisionError):
+        queue.run()
+    queue.run(raise_errors=False)
+    assert (job.show().state, job.show().attempt) == ("dead", 25)
+    assert not list(tmp_path.iterdir())

@@ -1,0 +1,196 @@
+"""Every client enqueues in its own transaction, on each database that it supports."""
+
+import asyncio
+import contextlib
+import inspect
+import json
+import sqlite3
+from datetime import UTC, datetime, timedelta
+
+import asyncpg
+import psycopg
+import psycopg2.extras
+import pymysql
+import pytest
+import sqlalchemy
+import sqlalchemy.ext.asyncio as sqlalchemy_async
+import sqlalchemy.orm
+
+import rowq
+from conftest import command, mysql_arguments, on, postgres_arguments
+
+DRIVERS = {
+    "sqlite": ["sqlite3", "sqlite+pysqlite", "sqlite+aiosqlite"],
+    "postgres": ["psycopg", "psycopg_async", "psycopg2", "asyncpg"]
+    + [f"postgresql+{name}" for name in ("psycopg", "psycopg2", "psycopg_async", "asyncpg")],
+    "mariadb": ["pymysql", "mysql+pymysql"],  # the client library of MySQL 9 cannot log in
+    "mysql": ["pymysql", "mysql+pymysql", "mysql+mysqldb"],
+}
+every_client = pytest.mark.parametrize(
+    ("server", "driver"), [(s, d) for s, names in DRIVERS.items() for d in names]
+)
+TEXT = "100% 'quoted' \\ %s ? $1 \N{SNOWMAN}\N{ROCKET}"
+
+
+async def ready(value):
+    return await value if inspect.isawaitable(value) else value
+
+
+def connect_arguments(url, driver):
+    if "sqlite" in driver:
+        return {}
+    if "mysql" in driver:
+        return mysql_arguments(url) | {"charset": "utf8mb4"}
+    arguments = postgres_arguments(url)
+    if "asyncpg" in driver:
+        arguments["database"] = arguments.pop("dbname")
+        arguments["server_settings"] = {"options": arguments.pop("options")}
+    return arguments
+
+
+@contextlib.asynccontextmanager
+async def connected(url, driver, autocommit=False):
+    """The connections return dicts where they can, which must not matter."""
+    arguments, engine = connect_arguments(url, driver), None
+    if "+" in driver:
+        is_async = "async" in driver or "aio" in driver
+        engine = (sqlalchemy_async.create_async_engine if is_async else sqlalchemy.create_engine)(
+            driver + (":///rowq.db" if "sqlite" in driver else "://"),
+            connect_args=arguments,
+            **({"isolation_level": "AUTOCOMMIT"} if autocommit else {}),
+        )
+        session = sqlalchemy_async.AsyncSession if is_async else sqlalchemy.orm.Session
+        connection = await ready(engine.connect()) if autocommit else session(engine)
+    elif driver == "sqlite3":
+        connection = sqlite3.connect("rowq.db", isolation_level=None if autocommit else "")
+        connection.row_factory = lambda _, row: dict(enumerate(row))
+    elif driver == "pymysql":
+        connection = pymysql.connect(
+            **arguments, autocommit=autocommit, cursorclass=pymysql.cursors.DictCursor
+        )
+    elif driver == "psycopg2":
+        connection = psycopg2.connect(url, cursor_factory=psycopg2.extras.RealDictCursor)
+        connection.autocommit = autocommit
+    elif driver == "asyncpg":
+        connection = await asyncpg.connect(**arguments)
+        await connection.set_type_codec(
+            "jsonb", schema="pg_catalog", encoder=json.dumps, decoder=json.loads
+        )
+    else:
+        kind = psycopg.AsyncConnection if "async" in driver else psycopg.Connection
+        connection = await ready(
+            kind.connect(url, autocommit=autocommit, row_factory=psycopg.rows.dict_row)
+        )
+    try:
+        yield connection
+    finally:
+        await ready(connection.close())
+        await ready(engine and engine.dispose())
+
+
+async def push_all_sorts(app, connection, driver):
+    """Begins with a push of several statements, which starts with a SAVEPOINT."""
+    send = app.aenqueue_many if "async" in driver or "aio" in driver else app.enqueue_many
+
+    async def push(count=1, **options):
+        job = app.external("task").using(**options).prepare(text=TEXT)
+        return (await ready(send([job] * count, connection=connection)))[0]
+
+    parent = await push(3, keep_result=True, group="g")
+    await push(after=[parent], after_group="g")
+    due_at = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
+    plain = await push(due_at=due_at, priority=-3, partition_key=7, headers={"to": TEXT})
+    outcomes = [
+        (await push(**options)).outcome
+        for options in (
+            {"unique_key": TEXT},
+            {"unique_key": TEXT},
+            {"unique_key": TEXT, "on_conflict": "replace", "delay": 5},
+            {"unique_key": TEXT, "on_conflict": "follow"},
+            {"unique_key": "window", "unique_window": 60},
+            {"unique_key": "window", "unique_window": 60},
+        )
+    ]
+    assert outcomes == ["inserted", "duplicate", "replaced", "duplicate", "inserted", "duplicate"]
+    with pytest.raises(rowq.NotFoundError):
+        await push(after=[10**9])
+    return plain, due_at
+
+
+def count():
+    return len(command("rowq", "--json", "ls").splitlines())
+
+
+@every_client
+def test_rollback_and_commit(app, url, driver):
+    async def main():
+        async with connected(url, driver) as connection:
+            for ending, jobs in (("rollback", 0), ("commit", 7)):
+                transaction = connection
+                if driver == "asyncpg":
+                    await (transaction := connection.transaction()).start()
+                plain, due_at = await push_all_sorts(app, connection, driver)
+                assert plain.show() is None
+                await ready(getattr(transaction, ending)())
+                assert count() == jobs
+        assert (plain.show().arguments, plain.show().due_at) == ({"text": TEXT}, due_at)
+        assert app.external("task").using(unique_key=TEXT).enqueue().outcome == "duplicate"
+
+    asyncio.run(main())
+
+
+@every_client
+def test_autocommit(app, url, driver):
+    async def main():
+        async with connected(url, driver, autocommit=True) as connection:
+            await push_all_sorts(app, connection, driver)
+            assert count() == 7
+
+    asyncio.run(main())
+
+
+def test_the_first_push_may_come_while_sqlite_is_locked(app):
+    with contextlib.closing(sqlite3.connect("rowq.db")) as connection:
+        connection.execute("CREATE TABLE orders (id)")
+        for end in (connection.rollback, connection.commit):
+            connection.execute("INSERT INTO orders VALUES (1)")
+            asyncio.run(push_all_sorts(app, connection, "sqlite3"))
+            end()
+        connection.execute("INSERT INTO orders VALUES (2)")
+        app.external("task").using(connection=connection, unique_key="later").enqueue()
+        connection.commit()
+    assert count() == 8
+
+
+@on("postgres")
+@pytest.mark.parametrize("driver", ["asyncpg", "psycopg_async"])
+def test_a_cancelled_push_leaves_its_connection_usable(app, url, driver):
+    task = app.external("task").using(unique_key="k", keep_result=True)
+
+    async def main():
+        async with connected(url, "psycopg") as holder, connected(url, driver, True) as waiter:
+            task.using(connection=holder).enqueue()
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(task.using(connection=waiter).aenqueue(), 0.3)
+            holder.rollback()
+            assert (await task.using(connection=waiter).aenqueue()).outcome == "inserted"
+            assert count() == 1
+
+    asyncio.run(main())
+
+
+@on("postgres")
+def test_a_wrong_connection_is_refused(app, url):
+    async def main():
+        async with connected(url, "sqlite3") as other, connected(url, "asyncpg") as asynchronous:
+            for wrong in (
+                other,
+                other.cursor(),
+                asynchronous,
+                url,
+                sqlalchemy.create_engine("sqlite://"),
+            ):
+                with pytest.raises(rowq.ConfigError):
+                    app.external("task").using(connection=wrong).enqueue()
+
+    asyncio.run(main())

@@ -22,6 +22,7 @@
 namespace rowq {
 
 class Broker;
+class ClientSession;
 
 namespace detail::workflow {
 class Run;
@@ -168,7 +169,7 @@ private:
 /// Reads results, sends events, and opens and closes the job groups of one table.
 ///
 /// Every function can throw Error: `schema` without the control tables, `invalid_config` for a bad
-/// name, and the errors of the database. What takes a Tx commits with it.
+/// name, and the errors of the database. What takes a Tx or a session commits with it.
 ///
 /// @par Lifetime
 /// The broker need not be started. After it is destroyed, calls throw `closed`.
@@ -204,16 +205,24 @@ public:
     bool send_event(
         Tx& tx, std::string_view name, std::string_view value = {},
         std::chrono::milliseconds keep = default_keep_event) const;
+    /// Sends an event in the transaction of your own database client.
+    bool send_event(
+        ClientSession& session, std::string_view name, std::string_view value = {},
+        std::chrono::milliseconds keep = default_keep_event) const;
 
     /// Creates an empty group, unless it exists. Pushing a member does that too.
     void open_group(std::string_view name) const;
     /// Creates a group in a handler's or a step's transaction.
     void open_group(Tx& tx, std::string_view name) const;
+    /// Creates a group in the transaction of your own database client.
+    void open_group(ClientSession& session, std::string_view name) const;
     /// Lets a group complete once its members have ended. Waits for open transactions that have
     /// pushed members. @throws Error `not_found` if there is no such group.
     void close_group(std::string_view name) const;
     /// Closes a group in a handler's or a step's transaction.
     void close_group(Tx& tx, std::string_view name) const;
+    /// Closes a group in the transaction of your own database client.
+    void close_group(ClientSession& session, std::string_view name) const;
     /// Returns a group's counts, after waiting up to `timeout` for it to be complete.
     /// @throws Error `not_found` if there is no such group, or it has expired.
     [[nodiscard]] JobGroup group(

@@ -37,6 +37,7 @@ Engine::Engine(std::string url, const std::string& table, bool is_temporary)
     } else {
         broker_ = std::make_shared<Broker>(url_, options);
     }
+    workflows_.emplace(*broker_, table_);
 }
 
 bool Engine::open(const std::string& config, bool may_create) {

@@ -218,10 +218,14 @@ public:
           style_(nb::cast<std::string>(session.attr("placeholder"))),
           in_transaction_(nb::cast<bool>(session.attr("in_transaction"))) {}
 
-    std::vector<PushResult> push(Engine& engine, const Push& jobs) {
+    // Calls `write` without the GIL, and passes it the session unless that is None.
+    template <class Write>
+    static auto through(nb::handle session, const Write& write) {
+        if (session.is_none()) return waiting(write);
+        PythonSession adapted(session);
         WithoutGil released;
-        released_ = &released;
-        return engine.push(jobs, *this);
+        adapted.released_ = &released;
+        return write(adapted);
     }
 
     Result execute(Text sql, std::span<const Value> parameters) override {
@@ -316,6 +320,19 @@ void load_mariadb_plugin(Text folder, Text name) {
     mysql_client_find_plugin(handle.get(), name.c_str(), authentication);
 }
 
+// Only after the interpreter's end can no task go on. If Python has no room for the hook, the jobs'
+// claims end with the process.
+void abandon_after_exit(Worker& worker) {
+    static auto& workers = *new std::multimap<pid_t, std::shared_ptr<Worker>>;
+    if (workers.empty())
+        Py_AtExit([] {
+            for (const auto& [process, one] : workers) {
+                if (process == getpid()) one->abandon();
+            }
+        });
+    workers.emplace(getpid(), worker.shared_from_this());
+}
+
 TestBroker& test_broker_of(const Engine& engine) {
     if (!engine.test_broker())
         throw Error(ErrorCode::invalid_config, "the database is not temporary");
@@ -342,12 +359,11 @@ void define_engine(nb::module_& module) {
         .def("creation_sql", &Engine::creation_sql)
         .def_prop_ro("url", &Engine::url)
         .def("take_log", [](Engine& self) { return to_python(self.log->take()); })
-        .def("push", [](Engine& self, const nb::list& jobs) {
-            return to_python(waiting([&, push = read_push(jobs)] { return self.push(push); }));
-        })
-        .def("push_through", [](Engine& self, nb::handle session, const nb::list& jobs) {
-            return to_python(PythonSession(session).push(self, read_push(jobs)));
-        })
+        .def("push", [](Engine& self, const nb::list& jobs, nb::handle session) {
+            return to_python(PythonSession::through(session, [&, push = read_push(jobs)](auto&... in) {
+                return self.push(push, in...);
+            }));
+        }, nb::arg(), nb::arg().none())
         .def("show", &show)
         .def("cancel", [](Engine& self, const Id& id) {
             return to_string(self.admin().cancel(id));
@@ -355,11 +371,17 @@ void define_engine(nb::module_& module) {
         .def("results", [](Engine& self, const std::vector<Id>& ids) {
             return to_python(waiting([&] { return self.workflows().results(ids); }));
         })
-        .def("send_event", [](Engine& self, Text name, Text value) {
-            return self.workflows().send_event(name, value);
-        }, Waits())
-        .def("open_group", [](Engine& self, Text name) { self.workflows().open_group(name); }, Waits())
-        .def("close_group", [](Engine& self, Text name) { self.workflows().close_group(name); }, Waits())
+        .def("send_event", [](Engine& self, Text name, Text value, nb::handle session) {
+            return PythonSession::through(session, [&](auto&... in) {
+                return self.workflows().send_event(in..., name, value);
+            });
+        }, nb::arg(), nb::arg(), nb::arg().none())
+        .def("open_group", [](Engine& self, Text name, nb::handle session) {
+            PythonSession::through(session, [&](auto&... in) { self.workflows().open_group(in..., name); });
+        }, nb::arg(), nb::arg().none())
+        .def("close_group", [](Engine& self, Text name, nb::handle session) {
+            PythonSession::through(session, [&](auto&... in) { self.workflows().close_group(in..., name); });
+        }, nb::arg(), nb::arg().none())
         .def("cancel_group", [](Engine& self, Text name) { self.admin().cancel_group(name); }, Waits())
         .def("group", [](Engine& self, Text name) {
             return to_python(waiting([&] { return self.workflows().group(name); }));
@@ -396,7 +418,7 @@ void define_worker(nb::module_& module) {
         .def("watch", &Worker::watch, Waits())
         .def("status", &Worker::status, Waits())
         .def("request_stop", &Worker::request_stop)
-        .def("abandon", &Worker::abandon)
+        .def("abandon_after_exit", &abandon_after_exit)
         .def_prop_ro("grace_is_over", &Worker::grace_is_over)
         .def_prop_ro("is_exiting", &Worker::is_exiting)
         .def("block_python", [](Worker& self) { self.block_python(); })
@@ -437,6 +459,15 @@ void define_job(nb::module_& module) {
             return self.partition_key ? to_str(*self.partition_key) : nb::none();
         })
         .def_prop_ro("interruption", &interruption_of)
+        .def("move_to_this_thread", [](Job& self) {
+            self.worker->with_delivery(self, [&](Delivery&) { self.worker->assign_to_this_thread(self); });
+        })
+        .def("set_blame", [](Job& self, Text error) {
+            self.worker->with_delivery(self, [&](Delivery&) {
+                self.blame = error;
+                self.blame_is_final = true;
+            });
+        })
         .def("set_progress", [](Job& self, double fraction, Text message) {
             self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });
         })
@@ -501,6 +532,7 @@ NB_MODULE(_native, module) {
     nb::register_exception_translator(&raise_in_python, factory.release().ptr());
     module.attr("version") = std::string(rowq::version());
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
+    module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
     module.def("load_mariadb_plugin", &load_mariadb_plugin);
     module.def("check_schedule", [](const nb::dict& schedule) {
         static_cast<void>(rowq::next_runs(read_schedule(schedule), rowq::Clock().now(), 1));

@@ -32,15 +32,17 @@ std::size_t resident_bytes() {
     return in_bytes(resident);
 }
 
-// `minflt` is the eighth field after the name; see proc(5).
-std::int64_t page_faults_of(pid_t thread) {
+// Fields of a thread's `stat` file, as proc(5) numbers them.
+enum class Counter : std::uint8_t { page_faults = 10, user_ticks = 14 };
+
+std::int64_t read_counter(pid_t thread, Counter counter) {
     std::string text;
     std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), text);
     std::istringstream fields(text.substr(text.rfind(')') + 1));
-    for (int i = 0; i < 7; ++i) fields >> text;
-    std::int64_t faults = 0;
-    fields >> faults;
-    return faults;
+    for (int i = 3; i < static_cast<int>(counter); ++i) fields >> text;
+    std::int64_t value = 0;
+    fields >> value;
+    return value;
 }
 
 } // namespace
@@ -126,11 +128,16 @@ std::shared_ptr<Worker::Job> Worker::take(bool waits) {
     }
     auto job = std::move(untaken_.front());
     untaken_.pop_front();
-    job->thread = gettid();
-    if (rusage used{}; settings_.max_memory > 0 && getrusage(RUSAGE_THREAD, &used) == 0)
-        job->page_faults = used.ru_minflt;
+    assign_to_this_thread(*job);
+    job->taker = job->thread;
     if (!untaken_.empty() || (!is_polling_ && free_slots() > 0)) changed_.notify_one();
     return job;
+}
+
+void Worker::assign_to_this_thread(Job& job) const noexcept {
+    job.thread = gettid();
+    if (rusage used{}; settings_.max_memory > 0 && getrusage(RUSAGE_THREAD, &used) == 0)
+        job.page_faults = used.ru_minflt;
 }
 
 bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) {
@@ -138,7 +145,7 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     if (!job.delivery) return false;
     use(job.delivery);
     if (job.delivery) return true;
-    if (job.thread != gettid()) changed_.notify_one(); // or else that thread takes the next job
+    if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
     running_.erase(job.place);
     return true;
 }
@@ -179,6 +186,7 @@ void Worker::read_signals(int& control) {
 void Worker::check_timeouts() {
     const auto now = Steady::now();
     for (const auto& job : running_) {
+        if (job->blame_is_final) continue;
         if (!job->timed_out_at && job->delivery.timed_out()) job->timed_out_at = now;
         if (!job->timed_out_at || now < *job->timed_out_at + settings_.stuck_after) continue;
         // If the first holds the GIL, the others are late through no fault of their own.
@@ -199,7 +207,7 @@ void Worker::check_memory() {
     if (first_excess_ == 0) first_excess_ = used;
     if (used < first_excess_ + limit / 2 || running_.empty()) return;
     const auto growth = [](const auto& job) {
-        return page_faults_of(job->thread) - job->page_faults;
+        return read_counter(job->thread, Counter::page_faults) - job->page_faults;
     };
     std::ranges::max(running_, {}, growth)->blame = "the task was ended, because " + text;
     end(text, 0ms);
@@ -208,6 +216,7 @@ void Worker::check_memory() {
 std::string Worker::status() {
     auto lock = locked();
     const auto [ending, reason] = std::pair(ending_, reason_);
+    const auto running = std::ranges::count(running_, std::string(), &Job::blame);
     lock.unlock();
     auto health = broker_->health();
     if (ending) health.problems = {"the worker is stopping"};
@@ -217,6 +226,8 @@ std::string Worker::status() {
         {"ready", !ending && health.ready},
         {"problems", health.problems},
         {"reason", reason},
+        {"running", running},
+        {"drained", ending && reason.empty() && !stopping_},
         {"metrics", exporter_ ? exporter_->text() : ""}};
     return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
@@ -258,22 +269,38 @@ void Worker::block_python() {
 
 // Tasks must stand still before their jobs can run elsewhere. If block_python() does not get the
 // GIL, then one task is stuck with it, which stops the others as well.
-void Worker::exit_process(Mode mode) {
+void Worker::stop_tasks() {
     auto lock = locked();
+    std::map<pid_t, std::int64_t> ticks;
     for (const auto& job : running_)
-        engine_->log->add(
-            {LogLevel::warning,
-             "job " + to_string(job->id) + ": " +
-                 (job->blame.empty() ? "interrupted, because its process ends" : job->blame)});
+        ticks[job->thread] = read_counter(job->thread, Counter::user_ticks);
+    engine_->log->add(
+        {LogLevel::warning, "the process ends, and interrupts " + std::to_string(running_.size()) +
+                                " running job(s)"});
     lock.unlock();
     exiting_ = true;
-    for (const auto limit = Steady::now() + 1s; !python_is_blocked_ && Steady::now() < limit;)
+    for (const auto limit = Steady::now() + 2s; !python_is_blocked_ && Steady::now() < limit;)
         std::this_thread::sleep_for(5ms);
+    lock.lock();
+    check_timeouts();
+    const auto is_blamed = [](const auto& job) { return !job->blame.empty(); };
+    if (python_is_blocked_ || std::ranges::none_of(running_, is_blamed)) return;
+    // The first job to time out may only be waiting for the GIL, unlike one that keeps computing.
+    for (auto& [thread, count] : ticks) count = read_counter(thread, Counter::user_ticks) - count;
+    const auto busiest = std::ranges::max(running_, {}, [&](const auto& job) {
+        return std::pair(ticks[job->thread], is_blamed(job));
+    });
+    if (is_blamed(busiest) || ticks[busiest->thread] < sysconf(_SC_CLK_TCK) / 20) return;
+    for (const auto& job : running_) job->blame.clear();
+    busiest->blame = "the task did not release the GIL, so its process was ended";
+}
+
+void Worker::exit_process(Mode mode) {
+    stop_tasks();
     const bool leads_group = mode == Mode::supervised;
     if (leads_group && setpgid(0, getpgid(getppid())) == 0 && getpgrp() != process_)
         kill(-process_, SIGKILL); // the tasks' children
-    lock.lock();
-    check_timeouts();
+    auto lock = locked();
     const int exit_status = reason_.empty() ? EX_OK : EX_TEMPFAIL;
     lock.unlock();
     abandon();

@@ -50,10 +50,11 @@ public:
         const bool keeps_result;
         Delivery delivery;
         std::list<std::shared_ptr<Job>>::iterator place = {};
-        pid_t thread = 0;             // the one that has taken it
-        std::int64_t page_faults = 0; // of that thread at the time, if memory is limited
+        pid_t taker = 0, thread = 0;  // the threads that have taken it, and that run it
+        std::int64_t page_faults = 0; // of `thread` at the start, if memory is limited
         std::optional<Steady::time_point> timed_out_at = {};
         std::string blame = {}; // why the process ends because of this job
+        bool blame_is_final = false;
     };
 
     // Starts the broker, and waits for that. Throws Error.
@@ -64,6 +65,9 @@ public:
 
     // Calls `use` with the job's delivery, which it may settle. Returns false if that has happened.
     bool with_delivery(Job& job, const std::function<void(Delivery&)>& use);
+
+    // Call it from with_delivery(), on the thread that will run the job.
+    void assign_to_this_thread(Job& job) const noexcept;
 
     // Waits until the worker has ended, or ends the process. Each byte from the socket `control`, if
     // there is one, is the number of a signal.
@@ -91,6 +95,7 @@ private:
     void read_signals(int& control);
     void check_timeouts();
     void check_memory();
+    void stop_tasks();
     void report(int supervisor, bool at_once);
     [[noreturn]] void exit_process(Mode mode);
 

@@ -9,11 +9,12 @@ import inspect
 import json
 import logging
 import os
+import re
 import sqlite3
 import sys
 import weakref
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import (
@@ -32,9 +33,9 @@ from urllib.parse import quote
 from . import _native, _sessions
 from ._errors import ConfigError, SchemaError
 from ._jobs import Group, Job, id_of
-from ._tasks import NewJob, Task
-from ._values import Duration, Id, encode, microseconds
-from ._waiting import awaitable, in_thread
+from ._tasks import NewJob, Task, connection_of, prepared
+from ._values import Duration, Id, checked_name, encode, microseconds
+from ._waiting import in_thread
 
 if TYPE_CHECKING:
     from ._delivery import Delivery
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 R = TypeVar("R")
 Middleware: TypeAlias = "Callable[[Delivery], AbstractContextManager[object]]"
+Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
 Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
 
 MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
@@ -95,7 +97,7 @@ class App:
     ) -> None:
         if not isinstance(db, str | None) or db == "" or not isinstance(table, str):
             raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
-        self._db = _absolute(db or os.environ.get("ROWQ_DB") or "sqlite:rowq.db")
+        self._db = _normalized(db or os.environ.get("ROWQ_DB") or "sqlite:rowq.db")
         self._table = table
         self._config = os.path.abspath(config) if config else ""
         self._create_tables = create_tables
@@ -118,7 +120,8 @@ class App:
         - `queue`, `priority`, `keep_result`: the defaults of these `EnqueueOptions`.
         - `max_attempts`: attempts until a job is dead. Default: 25, which takes 4 to 9 days.
         - `backoff`: the first and the longest delay, which doubles. Default: 1 s and 1 day.
-        - `retry_on`: the exceptions to retry. Others make the job dead. Default: all.
+        - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
+          the job dead. Default: all.
         - `timeout`: the limit for one attempt. Default: none.
 
         Raises `ConfigError` for an invalid option, or a kind that another function has.
@@ -136,11 +139,11 @@ class App:
             keep_result=options.get("keep_result"),
         )
         handler = _handler_for(task, options)
-        aliases = options.get("aliases", ())
+        aliases = options.get("aliases") or ()
         for kind in (task.kind, *([aliases] if isinstance(aliases, str) else aliases)):
-            other = _default_kind(self._handlers.get(kind, handler).task.function)
-            if other != _default_kind(function):
-                raise ConfigError(f'the kind "{kind}" already belongs to {other}: choose another')
+            other = self._handlers.get(checked_name(kind), handler).task.function
+            if other != function and not _is_reimport(function, other):
+                raise ConfigError(f'another task has the kind "{kind}": give this one its own')
             self._handlers[kind] = handler
         return task
 
@@ -174,7 +177,7 @@ class App:
         `missed` says which runs to make up after downtime, and `overlap` what to do while the
         previous job is unfinished. No result is kept. Raises `ConfigError`.
         """
-        fields = _fields_of([job])[0]
+        fields = _fields_of(prepared([job]))[0]
         allowed = {"queue", "priority", "partition_key", "headers", "keep_result"}
         if other := {key for key, value in job.options.items() if value is not None} - allowed:
             raise ConfigError(f"a scheduled job cannot have the option {min(other)}")
@@ -194,46 +197,48 @@ class App:
         through. Jobs with unique keys must agree in their task and all other options. Raises
         `ConfigError` for an invalid option, and `NotFoundError` for an unknown parent.
         """
-        new = list(jobs)
-        fields = self._fields(new)
-        connection = self._connection_for(new, connection)
-        if connection is None and self._test_queue is None:
-            connection = self._default_connection()
-        if connection is None:
-            return self._push(new, fields, None)
-        with _sessions.adapt(connection) as session:
-            return self._push(new, fields, session)
+        return self._write(*self._push(jobs, connection))
 
     async def aenqueue_many(
         self, jobs: Iterable[NewJob[R]], *, connection: object = None
     ) -> list[Job[R]]:
         """Like `enqueue_many`, for coroutines."""
-        new = list(jobs)
-        push = functools.partial(self._push, new, self._fields(new))
-        connection = self._connection_for(new, connection)
-        if connection is None:
-            return await in_thread(lambda: push(None))
-        return await _sessions.push_async(connection, push)
+        return await self._awrite(*self._push(jobs, connection))
 
     def job(self, id: Id) -> Job[Any]:
         """Returns a handle for the job with this id, without checking that it exists."""
         return Job(self, id_of(id))
 
-    def group(self, name: str) -> Group:
-        """Returns a handle for a job group. A name is used once, so put the subject into it."""
-        return Group(self, name)
+    def group(self, name: str, *, connection: object = None) -> Group:
+        """Returns a handle for a job group. A name is used once, so put the subject into it.
 
-    def send_event(self, name: str, value: object = None) -> bool:
+        With `connection`, it is opened and closed in that connection's transaction.
+        """
+        return Group(self, checked_name(name), connection)
+
+    def send_event(self, name: str, value: object = None, *, connection: object = None) -> bool:
         """Stores an event for 7 days, and wakes its waiters. False if it had been sent before."""
-        return self._engine().send_event(name, encode(value, "the event's value"))
+        return self._write(connection, _sending(name, value))
 
-    asend_event = awaitable(send_event)
+    async def asend_event(
+        self, name: str, value: object = None, *, connection: object = None
+    ) -> bool:
+        """Like `send_event`, for coroutines."""
+        return await self._awrite(connection, _sending(name, value))
 
     def close(self) -> None:
         """Closes the connections, as the interpreter's exit does. A later use opens new ones."""
         self._engines.clear()
 
-    # rowq.django overrides the next four.
+    # rowq.django overrides the next six.
+
+    async def _awrite(self, connection: object, write: Write[R]) -> R:
+        if connection is None or self._ignores_connections():
+            return await in_thread(lambda: self._write_in(write, None))
+        return await _sessions.push_async(connection, functools.partial(self._write_in, write))
+
+    def _around_coroutine(self) -> AbstractAsyncContextManager[object]:
+        return contextlib.nullcontext()
 
     def _url(self) -> str:
         return self._db
@@ -270,14 +275,23 @@ class App:
             return engine  # not kept, because the transaction may roll the tables back
         return self._engines.setdefault((process, url), engine)
 
-    def _connection_for(self, jobs: list[NewJob[Any]], given: object) -> object:
-        named = [given, *(job.options.get("connection") for job in jobs)]
-        distinct = {id(one): one for one in named if one is not None}
-        if len(distinct) > 1:
-            raise ConfigError("jobs that are enqueued together must use one connection")
-        if self._test_queue is not None and not self._test_queue.use_connections:
-            return None
-        return next(iter(distinct.values()), None)
+    def _ignores_connections(self) -> bool:
+        return self._test_queue is not None and not self._test_queue.use_connections
+
+    def _write(self, connection: object, write: Write[R]) -> R:
+        connection = self._default_connection() if connection is None else connection
+        if connection is None or self._ignores_connections():
+            return self._write_in(write, None)
+        with _sessions.adapt(connection) as session:
+            return self._write_in(write, session)
+
+    def _write_in(self, write: Write[R], session: _sessions.Session | None) -> R:
+        if session is not None:
+            session.check_database(self._test_queue.url if self._test_queue else self._url())
+        engine = self._engine(session)
+        result = write(engine, session)
+        forward_log(engine)
+        return result
 
     def _fields(self, jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
         fields = _fields_of(jobs)
@@ -286,14 +300,13 @@ class App:
         return fields
 
     def _push(
-        self, jobs: list[NewJob[R]], fields: list[dict[str, Any]], session: _sessions.Session | None
-    ) -> list[Job[R]]:
-        if session is not None:
-            session.check_database(self._test_queue.url if self._test_queue else self._url())
-        engine = self._engine(session)
-        pushed = engine.push(fields) if session is None else engine.push_through(session, fields)
-        forward_log(engine)
-        return self._pushed(jobs, pushed)
+        self, jobs: Iterable[NewJob[R]], connection: object
+    ) -> tuple[object, Write[list[Job[R]]]]:
+        new = prepared(jobs)
+        fields = self._fields(new)
+        return connection_of(new, connection), lambda engine, session: self._pushed(
+            new, engine.push(fields, session)
+        )
 
     def _pushed(self, jobs: list[NewJob[R]], pushed: list[tuple[Id, str]]) -> list[Job[R]]:
         if self._test_queue is not None:
@@ -302,8 +315,6 @@ class App:
 
 
 def _fields_of(jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
-    if not all(isinstance(job, NewJob) for job in jobs):
-        raise ConfigError("expected a prepared job: pass task.prepare(arguments)")
     fields = [job._native | {"payload": job.payload} for job in jobs]
     if any(one.get("unique_key") is not None for one in fields):
         shared = [
@@ -317,8 +328,18 @@ def _fields_of(jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
     return fields
 
 
+def _sending(name: str, value: object) -> Write[bool]:
+    text = encode(value, "the event's value")
+    return lambda engine, session: engine.send_event(checked_name(name), text, session)
+
+
 def _is_generator(function: object) -> bool:
     return inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
+
+
+def _is_reimport(new: Callable[..., object], old: Callable[..., object]) -> bool:
+    name = _default_kind(new)
+    return name == _default_kind(old) and "<" not in name and not inspect.ismethod(new)
 
 
 def _default_kind(function: Callable[..., object]) -> str:
@@ -335,7 +356,7 @@ def _handler_for(task: Task[..., Any], options: TaskOptions) -> Handler:
     policy = {}
     if (attempts := options.get("max_attempts")) is not None:
         if not isinstance(attempts, int) or not 1 <= attempts < 2**31:
-            raise ConfigError(f"max_attempts must be a positive integer, not {attempts!r}")
+            raise ConfigError(f"max_attempts must be from 1 to 2**31 - 1, not {attempts!r}")
         policy["max_attempts"] = attempts
     if (timeout := options.get("timeout")) is not None:
         policy["timeout"] = microseconds(timeout, "timeout")
@@ -353,8 +374,9 @@ def _handler_for(task: Task[..., Any], options: TaskOptions) -> Handler:
     return Handler(task, inspect.iscoroutinefunction(task.function), retry_on, policy)
 
 
-def _absolute(url: str) -> str:
-    """Makes a SQLite URL independent of later changes of the working directory."""
+def _normalized(url: str) -> str:
+    """Drops SQLAlchemy's driver name, and ties a SQLite file to the present working directory."""
+    url = re.sub(r"^(postgresql|mysql|mariadb)\+\w+:", r"\1:", url)
     if not url.startswith("sqlite:") or url.startswith(("sqlite:/", "sqlite::memory:")):
         return url
     return f"sqlite:{quote(os.getcwd().rstrip('/'))}/{url.removeprefix('sqlite:')}"
@@ -390,7 +412,10 @@ _SHARES_SQLITE = _probe_sqlite()
 
 def forward_log(engine: _native.Engine) -> None:
     for level, message, event in engine.take_log():
-        logger.log(level, "%s", message, extra={"rowq": json.loads(event)})
+        try:
+            logger.log(level, "%s", message, extra={"rowq": json.loads(event)})
+        except Exception:  # a faulty filter or handler must not fail a push that has committed
+            sys.excepthook(*sys.exc_info())
 
 
 @atexit.register

@@ -133,9 +133,7 @@ def run(loader: str, name: str, arguments: dict[str, Any]) -> int:
         start = f"import sys; sys.path[:] = {list(map(str, sys.path))}; "
         start += f"import {__name__}; {__name__}.run_supervised()"
         command = [sys.executable, "-u", "-X", "faulthandler", "-c", start, json.dumps(plan)]
-        supervisor = Supervisor(
-            command, arguments["processes"], arguments["grace"], arguments["drain"]
-        )
+        supervisor = Supervisor(command, arguments["processes"], arguments)
         with listening(arguments["listen"], supervisor.status):
             return supervisor.run()
 

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
 
 from . import _native
-from ._errors import ConfigError, DeadLetter, EncodeError, Snooze, WaitTimeoutError
+from ._errors import ConfigError, DeadLetter, EncodeError, Interrupted, WaitTimeoutError
 from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results
-from ._tasks import NewJob
-from ._values import Duration, Id, decode, encode, microseconds
+from ._tasks import NewJob, connection_of, prepared
+from ._values import Duration, Id, checked_name, decode, encode, microseconds
 from ._waiting import awaitable, in_thread
 
 if TYPE_CHECKING:
@@ -25,7 +26,10 @@ _in_step = ContextVar("rowq.in_step", default=False)
 
 
 def current_job() -> Delivery:
-    """Returns the job that the calling task runs. Raises `ConfigError` outside a worker."""
+    """Returns the job that the calling task runs. Raises `ConfigError` outside a worker.
+
+    It is a context variable, so pass the result to any thread that the task starts.
+    """
     if (delivery := current.get(None)) is None:
         raise ConfigError("no job is running here: enqueue the task instead of calling it")
     return delivery
@@ -89,9 +93,9 @@ class Delivery:
         return bool(self._job.interruption)
 
     def raise_if_stop_requested(self) -> None:
-        """Ends the task if `stop_requested`. Only a timeout then uses an attempt."""
+        """Raises `Interrupted` if `stop_requested`. Only a timeout then uses an attempt."""
         if cause := self._job.interruption:
-            raise interruption_error(cause)
+            raise Interrupted(cause)
 
     def set_progress(self, fraction: float, message: str = "") -> None:
         """Reports progress from 0 to 1 with the next heartbeat. Sends nothing itself."""
@@ -106,7 +110,7 @@ class Delivery:
 
         A crash between the two repeats the call. A step cannot contain a step or a wait.
         """
-        if (stored := self._outside_step().find_step(name)) is None:
+        if (stored := self._outside_step().find_step(checked_name(name))) is None:
             with _inside_step():
                 stored = self._store(name, function(*args, **kwargs))
         return cast(R, decode(stored))
@@ -115,31 +119,34 @@ class Delivery:
         self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
     ) -> R:
         """Like `step`, for coroutines."""
-        if (stored := await in_thread(lambda: self._outside_step().find_step(name))) is None:
+        if (
+            stored := await in_thread(lambda: self._outside_step().find_step(checked_name(name)))
+        ) is None:
             with _inside_step():
-                value = await function(*args, **kwargs)
+                called = function(*args, **kwargs)
+                value = await called if inspect.isawaitable(called) else called
             stored = await in_thread(lambda: self._store(name, value))
         return cast(R, decode(stored))
 
     def enqueue(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """A step that enqueues prepared jobs exactly once, and keeps their results for this job."""
-        new = list(jobs)
+        new = prepared(jobs)
         fields = [
             one | {"keep_result": one.get("keep_result") or 0} for one in self._app._fields(new)
         ]
-        if self._app._connection_for(new, None) is not None:
+        if connection_of(new, None) is not None:
             raise ConfigError("a step enqueues in its own transaction: omit the connection")
-        ids = self._outside_step().push_step(name, fields)
+        ids = self._outside_step().push_step(checked_name(name), fields)
         return self._app._pushed(new, [(id, "inserted") for id in ids])
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
-        self._outside_step().sleep(name, microseconds(duration, "duration"))
+        self._outside_step().sleep(checked_name(name), microseconds(duration, "duration"))
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
         """Waits for `App.send_event`, and returns its value. Raises `WaitTimeoutError`."""
         limit = -1 if timeout is None else microseconds(timeout, "timeout")
-        if (value := self._outside_step().wait_for_event(name, limit)) is None:
+        if (value := self._outside_step().wait_for_event(checked_name(name), limit)) is None:
             raise WaitTimeoutError(f'the event "{name}" was not sent in time')
         return decode(value)
 
@@ -158,6 +165,10 @@ class Delivery:
     await_for = awaitable(wait_for)
     await_for_group = awaitable(wait_for_group)
 
+    @property
+    def _must_cancel(self) -> bool:
+        return self._job.interruption not in ("", "stopping")
+
     def _outside_step(self) -> _native.Job:
         if _in_step.get():
             raise ConfigError("a step cannot contain a step or a wait: put one after the other")
@@ -165,10 +176,6 @@ class Delivery:
 
     def _store(self, name: str, value: object) -> bytes:
         return self._job.store_step(name, encode_final(value, f'the value of the step "{name}"'))
-
-
-def interruption_error(cause: str) -> Exception:
-    return TimeoutError("the task has exceeded its timeout") if cause == "timed_out" else Snooze()
 
 
 @contextlib.contextmanager

@@ -68,6 +68,10 @@ class DeadLetter(Exception):
     """Raise it in a task to make the job dead at once. `rowq redrive` revives it."""
 
 
+class Interrupted(BaseException):
+    """Leaves a task that has to stop. Do not swallow it, or the job counts as done."""
+
+
 class Suspended(BaseException):
     """Leaves a task that has to wait. The job waits even if the task catches it."""
 

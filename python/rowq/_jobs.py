@@ -9,12 +9,13 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 
 from ._errors import ConfigError, ConnectError, JobFailedError
-from ._values import Duration, Id, decode, to_datetime
+from ._values import Duration, Id, checked_name, decode, to_datetime
 from ._waiting import awaitable, in_thread, pauses
 
 if TYPE_CHECKING:
     from ._app import App
-    from ._native import _Result
+    from ._native import Engine, _Result
+    from ._sessions import Session
 
 R = TypeVar("R", covariant=True)
 
@@ -131,7 +132,7 @@ def id_of(job: Job[Any] | Id) -> Id:
         return job.id
     if not isinstance(job, (int, str)) or isinstance(job, bool):
         raise ConfigError(f"expected an enqueued job or its id, not {type(job).__name__}")
-    return job if isinstance(job, str) or job.bit_length() < 64 else str(job)
+    return job if isinstance(job, int) and job.bit_length() < 64 else checked_name(str(job))
 
 
 @dataclass(frozen=True)
@@ -155,24 +156,26 @@ class GroupStatus:
         return self.complete and not self.cancelled and not self.failed
 
 
-@dataclass(frozen=True)
+@dataclass
 class Group:
     """A job group, which jobs join with the option `group`. Thread safe.
 
-    `with` opens it, and closes it unless the block raises. All other methods but `open` raise
-    `NotFoundError` if it does not exist.
+    `with` and `async with` open it, and close it unless the block raises. All methods but `open`
+    raise `NotFoundError` if it does not exist.
     """
 
     app: App = field(repr=False)
     name: str
+    _connection: object = field(repr=False)
+    _is_entered: bool = field(default=False, repr=False)
 
     def open(self) -> None:
         """Creates the group unless it exists, as enqueuing a member does."""
-        self.app._engine().open_group(self.name)
+        self.app._write(self._connection, self._open)
 
     def close(self) -> None:
-        """Lets the group complete. Call it after the transactions that add members have ended."""
-        self.app._engine().close_group(self.name)
+        """Lets the group complete. Waits for other transactions that have added members."""
+        self.app._write(self._connection, self._close)
 
     def cancel(self) -> None:
         """Closes the group and cancels its unfinished members."""
@@ -199,19 +202,43 @@ class Group:
             await asyncio.sleep(next(waits))
         return read_results(await in_thread(lambda: self.app._engine().group_results(self.name)))
 
-    aopen = awaitable(open)
-    aclose = awaitable(close)
+    async def aopen(self) -> None:
+        """Like `open`, for coroutines."""
+        await self.app._awrite(self._connection, self._open)
+
+    async def aclose(self) -> None:
+        """Like `close`, for coroutines."""
+        await self.app._awrite(self._connection, self._close)
+
     acancel = awaitable(cancel)
     astatus = awaitable(status)
 
     def __enter__(self) -> Self:
         self.open()
+        self._is_entered = True
         return self
 
     def __exit__(self, raised: object, *_: object) -> None:
+        self._is_entered = False
         if raised is None:
             self.close()
 
+    async def __aenter__(self) -> Self:
+        await self.aopen()
+        self._is_entered = True
+        return self
+
+    async def __aexit__(self, raised: object, *_: object) -> None:
+        self._is_entered = False
+        if raised is None:
+            await self.aclose()
+
+    def _open(self, engine: Engine, session: Session | None) -> None:
+        engine.open_group(self.name, session)
+
+    def _close(self, engine: Engine, session: Session | None) -> None:
+        engine.close_group(self.name, session)
+
 
 def name_of(group: Group | str) -> str:
-    return group.name if isinstance(group, Group) else group
+    return group.name if isinstance(group, Group) else checked_name(group)

@@ -9,6 +9,7 @@ import concurrent.futures
 import contextlib
 import inspect
 import json
+import os
 import re
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Sequence
@@ -16,6 +17,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any, TypeAlias, TypeVar
 
+from . import _native
 from ._errors import ConfigError
 from ._waiting import in_thread
 
@@ -49,6 +51,14 @@ class Session:
                 f"the connection is to {self.database}, but the app's database is not: pass the "
                 "URL of the connection's database to App()"
             )
+
+        if self.database == "SQLite" and (own := _native.sqlite_file(url)):
+            files = [os.fsdecode(row[2]) for row in self.execute("PRAGMA database_list", [])]
+            if os.path.realpath(own) not in map(os.path.realpath, files):
+                raise ConfigError(
+                    f"the connection is to {files[0] or 'memory'}, but the app uses {own}: "
+                    "give both the same file"
+                )
 
     def run(self, sql: str, parameters: list[Any]) -> Rows | str:
         """Returns the rows, or the name of an error from which the push can recover."""

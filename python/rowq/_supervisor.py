@@ -82,11 +82,11 @@ class _Process:
 
 
 class _Slot:
-    """One process that takes jobs, and at most one predecessor that finishes its own."""
+    """One process that takes jobs, and its predecessors, which finish theirs."""
 
     def __init__(self) -> None:
         self.active: _Process | None = None
-        self.retiring: _Process | None = None
+        self.retiring: list[_Process] = []
         self.next_start = 0.0
         self.failed_starts = 0
         self.drained = False
@@ -94,10 +94,10 @@ class _Slot:
 
 
 class Supervisor:
-    def __init__(self, command: list[str], processes: int, grace: float, drain: bool) -> None:
+    def __init__(self, command: list[str], processes: int, options: dict[str, Any]) -> None:
         self._command = command
-        self._grace = grace
-        self._drain = drain
+        self._grace: float = options["grace"]
+        self._workers: int = options["workers"]
         self._slots = [_Slot() for _ in range(processes)]
         self._deadline: float | None = None  # set once it is stopping
         self._has_run = False
@@ -128,14 +128,14 @@ class Supervisor:
         problems = {problem for one in health for problem in one["problems"]}
         return {
             "state": "stopping" if self._deadline else "running" if self._has_run else "starting",
-            "live": True,  # the supervisor replaces a process that is not
+            "live": True,  # a process with a stuck task ends itself
             "ready": not self._deadline and any(one["ready"] for one in health),
             "problems": ["the worker is stopping"] if self._deadline else sorted(problems),
             "metrics": merge_metrics([one["metrics"] for one in health]),
         }
 
     def _processes(self) -> list[_Process]:
-        return [one for slot in self._slots for one in (slot.active, slot.retiring) if one]
+        return [one for slot in self._slots for one in (slot.active, *slot.retiring) if one]
 
     def _stop(self, number: int) -> None:
         grace = 0 if self._deadline else self._grace
@@ -146,8 +146,9 @@ class Supervisor:
             process.send(number)
 
     def _start(self, slot: _Slot, index: int) -> None:
+        busy = sum(process.status["running"] for process in slot.retiring)
         try:
-            if time.monotonic() >= slot.next_start:
+            if time.monotonic() >= slot.next_start and (not busy or busy < self._workers):
                 slot.active = _Process(self._command, index)
         except OSError as error:
             logger.error("cannot start a process: %s", error)
@@ -161,25 +162,24 @@ class Supervisor:
             self._stop(signal.SIGTERM)
 
     def _check(self, slot: _Slot) -> None:
-        if slot.retiring and slot.retiring.poll() is not None:
-            slot.retiring = None
+        slot.retiring = [process for process in slot.retiring if process.poll() is None]
         if (process := slot.active) is None:
             return
         code = process.poll()
         if process.status is not STARTING:
             self._has_run, slot.failed_starts = True, 0
-        reason = process.status["reason"]
-        if process.status["state"] == "running" or (reason and slot.retiring):
-            slot.health = process.status
-        if reason and (code is not None or not slot.retiring):
+        if reason := process.status["reason"]:
             logger.warning("process %d is replaced, because %s", process.pid, reason)
-            slot.active, slot.retiring = None, process if code is None else slot.retiring
+            slot.active = None
+            slot.retiring += [process] if code is None else []
         elif code is not None:
             self._exited(slot, process, code)
+        elif process.status is not STARTING:
+            slot.health = process.status
 
     def _exited(self, slot: _Slot, process: _Process, code: int) -> None:
         slot.active, slot.health = None, STARTING
-        slot.drained = self._drain and code == 0 and process.status["state"] == "stopping"
+        slot.drained = process.status.get("drained", False)
         if process.status is STARTING and not self._deadline:
             self._start_failed(slot, code)
         if not (slot.drained or self._deadline):

@@ -5,7 +5,6 @@ A payload is a JSON object with the arguments by name, so other languages can re
 
 from __future__ import annotations
 
-import copy
 import functools
 import inspect
 import json
@@ -110,6 +109,26 @@ class NewJob(Generic[R]):
         return dict(json.loads(self.payload))
 
 
+def prepared(jobs: Iterable[NewJob[T]]) -> list[NewJob[T]]:
+    new = list(jobs) if isinstance(jobs, Iterable) else None
+    if new is None or not all(isinstance(job, NewJob) for job in new):
+        raise ConfigError("expected prepared jobs, as in [task.prepare(arguments)]")
+    return new
+
+
+def connection_of(jobs: list[NewJob[Any]], given: object) -> object:
+    """Returns the one connection that the jobs and their caller name, or None."""
+    named = [given, *(job.options.get("connection") for job in jobs)]
+    chosen = next((one for one in named if one is not None), None)
+    if any(one is not None and one is not chosen for one in named):
+        raise ConfigError("jobs that are enqueued together must use one connection")
+    for job in jobs:  # one connection would wait for the other's lock on the group
+        group = job.options.get("group")
+        if isinstance(group, Group) and group._is_entered and group._connection is not chosen:
+            raise ConfigError("within `with`, pass the same connection to app.group() and its jobs")
+    return chosen
+
+
 class Task(Generic[P, R]):
     """A function that `App.task` has declared. Calling it runs it in place. Thread safe.
 
@@ -123,7 +142,8 @@ class Task(Generic[P, R]):
         self.kind = kind
         self._options: EnqueueOptions = {}
         self._native: dict[str, Any] = {"kind": kind}
-        self._signature = inspect.signature(function)
+        # A decorator may add or remove arguments, so only its own signature can be trusted.
+        self._signature = inspect.signature(function, follow_wrapped=False)
         parameters = self._signature.parameters.values()
         self._positional = [p.name for p in parameters if p.kind < p.VAR_POSITIONAL]
         self._var_positional = next((p.name for p in parameters if p.kind == p.VAR_POSITIONAL), "")
@@ -134,6 +154,9 @@ class Task(Generic[P, R]):
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
         return self.function(*args, **kwargs)
 
+    def __reduce__(self) -> str:  # by name, like a function
+        return self.function.__qualname__
+
     def __repr__(self) -> str:
         return f"<rowq.Task {self.kind}>"
 
@@ -142,7 +165,8 @@ class Task(Generic[P, R]):
         if unknown := options.keys() - EnqueueOptions.__annotations__:
             known = ", ".join(EnqueueOptions.__annotations__)
             raise ConfigError(f"there is no option {min(unknown)}; choose from {known}")
-        changed = copy.copy(self)
+        changed = object.__new__(type(self))
+        vars(changed).update(vars(self))
         changed._options = self._options | options
         changed._native = self._native | {
             name: None if value is None else _to_native(name, value)
@@ -161,7 +185,8 @@ class Task(Generic[P, R]):
         """Makes a job for `App.enqueue_many`, `App.schedule` or `Delivery.enqueue`.
 
         Arguments are None, booleans, numbers, strings, lists, and dicts with string keys. A tuple
-        arrives as a list. Raises `EncodeError` for any other, and `ArgumentError`.
+        arrives as a list. Raises `EncodeError` for any other or beyond 200 levels,
+        and `ArgumentError`.
         """
         self._check_arguments(args, kwargs)
         named = dict(zip(self._positional, args, strict=False))

@@ -54,6 +54,12 @@ def decode(stored: bytes | None) -> Any:
         return stored.decode(errors="surrogateescape")
 
 
+def checked_name(name: str) -> str:
+    if not isinstance(name, str) or name.encode(errors="ignore").decode() != name:
+        raise ConfigError(f"a name or an id must be a string of valid Unicode, not {name!r}")
+    return name
+
+
 def microseconds(duration: Duration, name: str) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if not isinstance(seconds, (int, float)) or not 0 <= seconds <= MAX_DURATION.total_seconds():

@@ -3,26 +3,38 @@
 from __future__ import annotations
 
 import asyncio
-import atexit
 import contextlib
 import contextvars
 import dataclasses
 import os
 import sys
 import threading
+import time
 import traceback
 from collections.abc import Awaitable, Callable, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from types import CoroutineType
 from typing import Any, Self
 
 from . import _native
 from ._app import App, Handler, forward_log, logger
-from ._delivery import Delivery, current, encode_final, interruption_error
-from ._errors import ArgumentError, ConfigError, DeadLetter, Retry, Snooze, Suspended
+from ._delivery import Delivery, current, encode_final
+from ._errors import (
+    ArgumentError,
+    ConfigError,
+    ConnectError,
+    DatabaseError,
+    DeadLetter,
+    Interrupted,
+    Retry,
+    Snooze,
+    Suspended,
+)
 from ._values import Duration, microseconds
 from ._waiting import in_thread
 
+RAISED = "the task raised "  # begins a recorded error, before the class and the traceback
 _TICK = 0.05  # seconds between checks for log lines, and for coroutines to cancel
 
 
@@ -50,6 +62,18 @@ class WorkerOptions:
     stuck_after: Duration = 10
 
 
+class _TrackingExecutor(ThreadPoolExecutor):
+    """Notes a job's calls of `asyncio.to_thread`, which go on when the job is cancelled."""
+
+    calls: contextvars.ContextVar[set[Future[Any]]] = contextvars.ContextVar("rowq.calls")
+
+    def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
+        future, calls = super().submit(fn, *args, **kwargs), self.calls.get(set())
+        calls.add(future)
+        future.add_done_callback(calls.discard)
+        return future
+
+
 class Worker:
     """Runs tasks in the background of this process, within `with` or `async with`.
 
@@ -68,6 +92,8 @@ class Worker:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._own_loop: threading.Thread | None = None
         self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
+        self._async_jobs: set[_native.Job] = set()  # includes those that have yet to start
+        self._unanswered_ticks = 0  # for how long the loop has been blocked
         self._on_error: Callable[[BaseException], None] | None = None
 
     def start(self) -> None:
@@ -123,19 +149,12 @@ class Worker:
         finally:
             forward_log(self._engine)
         self._process = os.getpid()
-        atexit.register(self._stop_at_exit)
+        _running.add(self)
         self._threads = 1
         _spawn(self._watch, mode, control)
         _spawn(self._tick)
+        _spawn(self._forward_log)
         _spawn(self._serve)
-
-    def _stop_at_exit(self) -> None:
-        if self._process == os.getpid():
-            try:
-                if not self._native.grace_is_over:
-                    self.stop()
-            finally:
-                self._native.abandon()
 
     def _watch(self, mode: _native.Mode, control: int) -> None:
         try:
@@ -145,18 +164,33 @@ class Worker:
                 self._own_loop.join(1)
             forward_log(self._engine)
         finally:
-            atexit.unregister(self._stop_at_exit)
+            _running.discard(self)
             self._ended.set()
+
+    def _forward_log(self) -> None:
+        while not self._ended.wait(_TICK):
+            forward_log(self._engine)
 
     def _tick(self) -> None:
         while not self._ended.wait(_TICK):
-            is_exiting = self._native.is_exiting
-            forward_log(self._engine)
-            if is_exiting:
+            if self._native.is_exiting:
+                self._blame_for_blocked_loop()
+                time.sleep(2 * _TICK)  # for the last log lines
                 self._native.block_python()
             if self._loop and self._coroutines:
+                self._unanswered_ticks += 1
                 with contextlib.suppress(RuntimeError):  # the application has closed its loop
                     self._loop.call_soon_threadsafe(self._cancel_interrupted)
+
+    def _blame_for_blocked_loop(self) -> None:
+        """One coroutine that does not yield makes all others exceed their timeouts."""
+        running = asyncio.current_task(self._loop) if self._unanswered_ticks > 2 else None
+        jobs = self._async_jobs.copy()
+        culprit = self._coroutines.get(running) if running else None
+        if culprit and any(job.interruption == "timed_out" for job in jobs):
+            for job in jobs:
+                job.set_blame("")
+            culprit.set_blame("the task has blocked the event loop, so its process was ended")
 
     def _serve(self) -> None:
         take, handlers = self._native.take, self._app._handlers
@@ -205,12 +239,14 @@ class Worker:
         with self._lock:
             if self._loop is None:
                 loop = asyncio.new_event_loop()
+                loop.set_default_executor(_TrackingExecutor(max(32, self._options.workers)))
                 self._own_loop, self._loop = _spawn(_run_loop, loop), loop
             return self._loop
 
     def _pass_to_loop(self, job: _native.Job, handler: Handler) -> None:
         try:
             loop = self._event_loop()
+            self._async_jobs.add(job)
             loop.call_soon_threadsafe(lambda: loop.create_task(self._run_async(job, handler)))
         except (RuntimeError, OSError):
             logger.exception("the worker stops, because it has no event loop")
@@ -220,28 +256,36 @@ class Worker:
     async def _run_async(self, job: _native.Job, handler: Handler) -> None:
         try:
             value = None
+            job.move_to_this_thread()
             with self._enter(job):
                 value = await self._cancellable(job, handler.task._run(job.payload))
             _ack(job, value)
         except BaseException as error:
             self._fail(job, handler, error)
+        finally:
+            self._async_jobs.discard(job)
 
     async def _cancellable(self, job: _native.Job, coroutine: Awaitable[object]) -> object:
         running = asyncio.current_task()
         assert running is not None
         self._coroutines[running] = job
+        _TrackingExecutor.calls.set(calls := set[Future[Any]]())
         try:
-            return await coroutine
+            async with self._app._around_coroutine():
+                return await coroutine
         except asyncio.CancelledError as error:
             if cause := job.interruption:
-                raise interruption_error(cause) from error
+                raise Interrupted(cause) from error
             raise
         finally:
             del self._coroutines[running]
+            while calls:  # the next attempt must not run beside them
+                await asyncio.sleep(_TICK / 10)
 
     def _cancel_interrupted(self) -> None:
+        self._unanswered_ticks = 0
         for running, job in self._coroutines.items():
-            if job.interruption not in ("", "stopping") and not running.cancelling():
+            if Delivery(self._app, job)._must_cancel and not running.cancelling():
                 running.cancel()
 
     def _fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
@@ -249,16 +293,18 @@ class Worker:
             os._exit(
                 error.code if isinstance(error, SystemExit) and isinstance(error.code, int) else 1
             )
-        delay = -1
+        delay, error = -1, _deciding(error)
         try:
             if isinstance(error, (Retry, Snooze)):
                 delay = microseconds(error.delay, "the delay")
-        except ConfigError as invalid:
+        except Exception as invalid:
             error = invalid
-        if isinstance(error, (Snooze, Suspended)):
+        if isinstance(error, (Snooze, Suspended, Interrupted)):
             return job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
-        retried = isinstance(error, (Retry, ArgumentError, handler.retry_on))
+        retried = isinstance(
+            error, (Retry, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
+        )
         dies = isinstance(error, DeadLetter) or not retried
         trace = ""
         try:
@@ -280,11 +326,36 @@ class Worker:
         job.fail(f"{RAISED}{class_path(type(error))}", trace, dies, delay)
 
 
-RAISED = "the task raised "
+_running: set[Worker] = set()
+
+
+def _stop_at_exit() -> None:
+    own = [worker for worker in _running.copy() if worker._process == os.getpid()]
+    for worker in own:
+        worker._native.abandon_after_exit()
+        worker._native.request_stop()
+    for worker in own:
+        if not worker._native.grace_is_over:
+            worker.stop()
+
+
+# When the atexit module runs its functions, tasks can no longer use threads or executors.
+threading._register_atexit(_stop_at_exit)  # type: ignore[attr-defined]
 
 
 def class_path(kind: type) -> str:
     return f"{kind.__module__}.{kind.__qualname__}".removeprefix("builtins.")
+
+
+def _deciding(error: BaseException) -> BaseException:
+    """Finds a job's outcome also in what an asyncio.TaskGroup raises."""
+    outcomes = (DeadLetter, Interrupted, Retry, Snooze, Suspended)
+    while isinstance(error, BaseExceptionGroup) and (found := error.subgroup(outcomes)):
+        error = found.exceptions[0]
+    if not isinstance(error, Interrupted) or error.args != ("timed_out",):
+        return error
+    place = (error.__cause__ or error).__traceback__
+    return TimeoutError("the task has exceeded its timeout").with_traceback(place)
 
 
 def _without_own_frames(error: BaseException) -> BaseException:

@@ -4,6 +4,7 @@ import asyncio
 from datetime import timedelta
 
 import pytest
+from asgiref.sync import async_to_sync, sync_to_async
 from django.contrib.auth.models import User
 from django.db import connection, transaction
 from django.tasks import task
@@ -32,6 +33,16 @@ def select(sql):
         return cursor.fetchone()[0]
 
 
+@get_app().task(keep_result=True, max_attempts=1)
+async def select_async(sql):
+    return await sync_to_async(select)(sql)
+
+
+@task
+async def endless():
+    await asyncio.Event().wait()
+
+
 def finished(result):
     eventually(lambda: result.refresh() or result.is_finished)
     return result
@@ -41,13 +52,18 @@ def main():
     unique = select.using(unique_key="k", delay=3_600)
     for rolls_back in (True, False):
         with transaction.atomic():
-            assert [unique.enqueue("").outcome for _ in "12"] == ["inserted", "duplicate"]
+            assert async_to_sync(unique.aenqueue)("").outcome == "inserted"
+            assert unique.enqueue("").outcome == "duplicate"
             result = sign_up("ada")
+            assert get_app().send_event("signed up")
+            with get_app().group("g") as group:
+                select.using(group=group).enqueue("SELECT 1")
             transaction.set_rollback(rolls_back)
         for missing in ["", "x" * 999, "9" * 30] + [result.id] * rolls_back:
             with pytest.raises(TaskResultDoesNotExist):
                 welcome.get_result(missing)
     assert finished(result).return_value == "Welcome, ada"
+    assert [one.value for one in group.results(SOON)] == [1]
     assert result.enqueued_at < result.started_at < result.finished_at and result.attempts == 1
     assert welcome.get_result(result.id).args == result.args
 
@@ -59,9 +75,15 @@ def main():
     assert finished(asyncio.run(count_users.aenqueue())).return_value == [1, 1]
     assert welcome.get_result(later.id) == later
 
+    running = endless.enqueue()
+    eventually(lambda: running.refresh() or running.status == "RUNNING")
+    get_app().job(running.id).cancel()
+    assert finished(running).status == "FAILED"
+
     if connection.vendor in SESSION_SQL:
         identify, kill = SESSION_SQL[connection.vendor]
         session = select.enqueue(identify).result(SOON)
         assert select.enqueue(identify).result(SOON) == session
         connection.cursor().execute(kill, [session])
         assert select.enqueue(identify).result(SOON) != session
+        assert len({select_async.enqueue(identify).result(SOON) for _ in "12"}) == 2

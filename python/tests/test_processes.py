@@ -67,6 +67,42 @@ def test_a_faulty_task_costs_its_process_and_no_attempt_of_another_job(work, pus
     innocent.result(SOON)
 
 
+@pytest.mark.parametrize("fault", ["block_loop", "backtrack"])
+def test_a_job_that_times_out_because_another_blocks_it_uses_no_attempt(work, push, fault):
+    innocent, culprit = push("impatient"), push(fault)
+    assert work("--stuck-after", 0.2, "--grace", 0, "--drain").wait(SOON) == 0
+    assert (innocent.status().state, culprit.status().state) == ("done", "dead")
+
+
+def test_long_jobs_in_replaced_processes_do_not_hold_up_the_queue(work, push):
+    for name in "ab":
+        push("wait", name=name)
+    work("--max-jobs", 1, "--workers", 3)
+    push("nothing").result(SOON)
+
+
+def test_an_exit_lets_tasks_finish_and_keeps_a_job_while_its_thread_runs(start, app):
+    script = """
+import asyncio, atexit, threading, time
+atexit.register(lambda: print(endless.show().state))
+import rowq
+app, started = rowq.App(), threading.Semaphore(0)
+@app.task(keep_result=True, max_attempts=1)
+async def finishing():
+    started.release()
+    while not rowq.current_job().stop_requested:
+        await asyncio.sleep(0.01)
+    await asyncio.to_thread(int)
+finishing.enqueue()
+endless = app.task(lambda: (started.release(), time.sleep(600))).enqueue()
+rowq.Worker(app, rowq.WorkerOptions(grace=1)).start()
+started.acquire(), started.acquire()
+"""
+    assert command("python", "-c", script) == "running\n"
+    assert app.job(1).status().state == "done"
+    assert (app.job(2).show().state, app.job(2).show().attempt) == ("due", 1)
+
+
 @pytest.mark.parametrize("limit", [("--max-jobs", 2), ("--max-memory", "200M")])
 def test_a_process_that_is_replaced_in_good_time_finishes_its_jobs(work, push, limit):
     long = push("wait", name="long")

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import json
 import threading
 import time
@@ -101,12 +102,14 @@ def test_a_failure_is_recorded_with_its_traceback_and_logged(app, caplog):
     [
         (OSError("\udc80\0"), "retrying", 2),
         (ValueError(), "dead", 1),
+        (rowq.DatabaseError(), "retrying", 2),
         (SystemExit(), "dead", 1),
         (KeyboardInterrupt(), "dead", 1),
         (asyncio.CancelledError(), "dead", 1),
         (rowq.DeadLetter(), "dead", 1),
         (rowq.Retry(60), "retrying", 2),
         (rowq.Snooze(60), "scheduled", 1),
+        (ExceptionGroup("", [rowq.Snooze(60)]), "scheduled", 1),
         (rowq.Snooze("soon"), "dead", 1),
     ],
     ids=ascii,
@@ -162,6 +165,8 @@ def test_bad_input_raises_a_documented_error_and_stores_nothing(app):
         lambda: app.schedule("s", task.prepare(), cron="61 * * * *"),
         lambda: app.task(print, kind="task"),
         lambda: app.task(retries=3),
+        lambda: app.task(lambda: None, kind="task"),
+        lambda: app.send_event(1),
         rowq.current_job,
     ):
         with pytest.raises(rowq.ConfigError):
@@ -174,7 +179,8 @@ def test_timeouts_and_cancellations_interrupt_a_task(app, is_async):
     def spin():
         rowq.current_job().set_progress(0.5, "half")
         while True:
-            rowq.current_job().raise_if_stop_requested()
+            with contextlib.suppress(Exception):
+                rowq.current_job().raise_if_stop_requested()
             time.sleep(0.01)
 
     async def wait():
@@ -188,6 +194,33 @@ def test_timeouts_and_cancellations_interrupt_a_task(app, is_async):
         assert endless.cancel()
         eventually(lambda: (limited.show().state, endless.show().state) == ("dead", "cancelled"))
     assert "timed out" in limited.show().errors[0][0]
+
+
+def test_a_retry_waits_for_the_threads_of_a_cancelled_coroutine(app):
+    seen = []
+
+    def work():
+        seen.append("start")
+        time.sleep(0.5)
+        seen.append("end")
+
+    @app.task(timeout=0.01, max_attempts=2, backoff=(0, 0))
+    async def task():
+        await asyncio.to_thread(work)
+
+    task.enqueue()
+    drain(app)
+    assert seen == ["start", "end"] * 2
+
+
+def test_a_decorator_may_add_arguments_and_hide_a_coroutine(app):
+    async def query(database, text):
+        return [database, text, rowq.current_job().attempt]
+
+    wrapped = functools.wraps(query)(lambda *args: query("db", *args))
+    job = app.task(wrapped, keep_result=True).enqueue("x")
+    drain(app)
+    assert job.result(0) == ["db", "x", 1]
 
 
 def test_a_schedule_runs_within_the_middleware(app):

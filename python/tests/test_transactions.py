@@ -5,6 +5,7 @@ import contextlib
 import inspect
 import json
 import sqlite3
+import threading
 from datetime import UTC, datetime, timedelta
 
 import asyncpg
@@ -88,9 +89,13 @@ async def connected(url, driver, autocommit=False):
         await ready(engine and engine.dispose())
 
 
+def sender(app, driver):
+    return app.aenqueue_many if "async" in driver or "aio" in driver else app.enqueue_many
+
+
 async def push_all_sorts(app, connection, driver):
     """Begins with a push of several statements, which starts with a SAVEPOINT."""
-    send = app.aenqueue_many if "async" in driver or "aio" in driver else app.enqueue_many
+    send = sender(app, driver)
 
     async def push(count=1, **options):
         job = app.external("task").using(**options).prepare(text=TEXT)
@@ -114,6 +119,13 @@ async def push_all_sorts(app, connection, driver):
     assert outcomes == ["inserted", "duplicate", "replaced", "duplicate", "inserted", "duplicate"]
     with pytest.raises(rowq.NotFoundError):
         await push(after=[10**9])
+    prefix, group = "a" * (send == app.aenqueue_many), app.group("g", connection=connection)
+    for method in ("open", "close"):
+        await ready(getattr(group, prefix + method)())
+    for is_first in (True, False):
+        assert (
+            await ready(getattr(app, f"{prefix}send_event")("e", connection=connection)) == is_first
+        )
     return plain, due_at
 
 
@@ -125,14 +137,18 @@ def count():
 def test_rollback_and_commit(app, url, driver):
     async def main():
         async with connected(url, driver) as connection:
-            for ending, jobs in (("rollback", 0), ("commit", 7)):
+            for ending, jobs in (("rollback", None), ("rollback", 0), ("commit", 7)):
                 transaction = connection
                 if driver == "asyncpg":
                     await (transaction := connection.transaction()).start()
-                plain, due_at = await push_all_sorts(app, connection, driver)
+                if jobs is None:  # a single INSERT as the first statement
+                    job = app.external("task").prepare()
+                    [plain] = await ready(sender(app, driver)([job], connection=connection))
+                else:
+                    plain, due_at = await push_all_sorts(app, connection, driver)
                 assert plain.show() is None
                 await ready(getattr(transaction, ending)())
-                assert count() == jobs
+                assert count() == (jobs or 0)
         assert (plain.show().arguments, plain.show().due_at) == ({"text": TEXT}, due_at)
         assert app.external("task").using(unique_key=TEXT).enqueue().outcome == "duplicate"
 
@@ -145,6 +161,7 @@ def test_autocommit(app, url, driver):
         async with connected(url, driver, autocommit=True) as connection:
             await push_all_sorts(app, connection, driver)
             assert count() == 7
+            assert app.group("g").status().closed
 
     asyncio.run(main())
 
@@ -194,3 +211,24 @@ def test_a_wrong_connection_is_refused(app, url):
                     app.external("task").using(connection=wrong).enqueue()
 
     asyncio.run(main())
+
+
+def test_another_sqlite_file_is_refused(app):
+    with contextlib.closing(sqlite3.connect("shop.db")) as other, pytest.raises(rowq.ConfigError):
+        app.external("task").using(connection=other).enqueue()
+
+
+@pytest.mark.parametrize(
+    "options", [{"keep_result": True}, {"unique_key": "k", "on_conflict": "replace"}]
+)
+def test_a_push_in_a_deferred_transaction_waits_for_another_writer(app, options):
+    app.external("task").enqueue()
+    writer, own = (sqlite3.connect("rowq.db", 60, check_same_thread=False) for _ in "12")
+    with contextlib.closing(writer), contextlib.closing(own):
+        writer.execute("DELETE FROM rowq_jobs")
+        own.execute("BEGIN")
+        (committing := threading.Timer(0.3, writer.commit)).start()
+        try:
+            app.external("task").using(connection=own, **options).enqueue()
+        finally:
+            committing.join()

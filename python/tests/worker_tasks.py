@@ -4,6 +4,7 @@ import asyncio
 import ctypes
 import multiprocessing
 import os
+import re
 import subprocess
 import time
 
@@ -66,6 +67,25 @@ def hang(how):
     child = subprocess.Popen(["sleep", "600"])
     note(f"child:{child.pid}")
     child.wait()
+
+
+@app.task(kind="impatient", timeout=2, max_attempts=1)
+async def impatient():
+    if not os.path.exists("runs"):
+        note("impatient")
+        await asyncio.Event().wait()
+
+
+@app.task(kind="block_loop", max_attempts=1)
+async def block_loop():
+    time.sleep(600)
+
+
+@app.task(kind="backtrack", max_attempts=1)
+def backtrack():
+    while not os.path.exists("runs") or not os.path.getsize("runs"):
+        time.sleep(0.01)
+    re.match("(a+)+b", "a" * 99)
 
 
 @app.task(kind="leak", max_attempts=1)

@@ -95,6 +95,20 @@ std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind) {
     return std::make_unique<ClientUserSession>(client, kind);
 }
 
+void inspect_for_client(
+    ClientSession* client, Kind kind, const ReadCatalog& read,
+    const std::function<void(const ReadCatalog&)>& inspect) try {
+    inspect(read);
+} catch (const Error& error) {
+    if (client == nullptr || kind != Kind::sqlite || error.code() != ErrorCode::schema) throw;
+    inspect([&](const std::string& text) {
+        const Query query(text);
+        return wrap_client(*client, kind)
+            ->run(std::array{make_call(query)}, {.begin = true, .commit = true})
+            .front();
+    });
+}
+
 std::string with_mysql_settings(std::string statement) {
     constexpr std::string_view verb = "INSERT";
     if (!statement.starts_with(verb)) return statement;

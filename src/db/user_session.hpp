@@ -59,6 +59,14 @@ private:
 
 [[nodiscard]] std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind);
 
+// Calls `inspect` with `read`, which queries the catalog through the broker. On SQLite, only the client's
+// own transaction can create tables while it is open, so missing ones are looked for there. Looking
+// there first would make that transaction a reader, which cannot wait for the write lock.
+using ReadCatalog = std::function<Result(const std::string& statement)>;
+void inspect_for_client(
+    ClientSession* client, Kind kind, const ReadCatalog& read,
+    const std::function<void(const ReadCatalog&)>& inspect);
+
 // Makes a MySQL or MariaDB insert use UTC and strict mode, whatever the session's settings. Each
 // server takes the other's syntax for a comment. Other statements are returned unchanged.
 [[nodiscard]] std::string with_mysql_settings(std::string statement);

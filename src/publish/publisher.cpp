@@ -183,7 +183,9 @@ public:
               encode,
               std::move(settings)} {
         for (const auto& one : inserts_.settings) ++queues_[one.queue];
-        effects_ = state.effects(inserts_.settings, schema_reader());
+        db::inspect_for_client(
+            to_.client, database_->kind(), schema_reader(),
+            [this](const auto& read) { effects_ = state_.effects(inserts_.settings, read); });
     }
 
     [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
@@ -332,11 +334,6 @@ PushEffects::Read PublisherCore::Push::schema_reader() const {
     return [this](const std::string& text) {
         const db::Query query(text);
         const std::array calls{db::make_call(query)};
-        // The client may have locked the file, or have created the tables in its transaction.
-        if (to_.client != nullptr && database_->kind() == db::Kind::sqlite)
-            return db::wrap_client(*to_.client, db::Kind::sqlite)
-                ->run(calls, {.begin = true, .commit = true})
-                .front();
         if (handler_ == nullptr || database_->kind() != db::Kind::sqlite)
             return database_->read(calls).front();
         // The handler may hold the only connection of an in-memory database.
@@ -349,9 +346,12 @@ const UniqueTable& PublisherCore::Push::unique_table() {
     std::unique_lock lock(state_.unique_mutex);
     if (state_.unique) return *state_.unique;
     lock.unlock();
-    auto opened = UniqueTable::open(database_->kind(), state_.table, schema_reader());
-    lock.lock();
-    return state_.unique ? *state_.unique : state_.unique.emplace(std::move(opened));
+    db::inspect_for_client(to_.client, database_->kind(), schema_reader(), [&](const auto& read) {
+        auto opened = UniqueTable::open(database_->kind(), state_.table, read);
+        lock.lock();
+        if (!state_.unique) state_.unique.emplace(std::move(opened));
+    });
+    return state_.unique.value();
 }
 
 std::vector<PushResult> PublisherCore::Push::unique(

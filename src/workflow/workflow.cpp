@@ -1,6 +1,7 @@
 // The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
 #include "workflow/workflow.hpp"
 
+#include "db/user_session.hpp"
 #include "workflow/run.hpp"
 
 #include <fmt/format.h>
@@ -132,17 +133,35 @@ void poll_until(
     }
 }
 
-// Commits changes to the promise `changed`, in `tx` if that is not null, and wakes its waiters.
+// The transaction of a change. Default: a new one.
+struct Within {
+    Tx* tx = nullptr;
+    ClientSession* client = nullptr;
+};
+
+// Changes the promise `changed`, and wakes its waiters. After a client's commit, the sweep does that.
 db::Results change_promise(
-    const std::shared_ptr<Store>& store, Tx* tx, const std::string& changed,
+    const std::shared_ptr<Store>& store, Within within, const std::string& changed,
     const std::function<Effects(const sql::WorkflowSql&)>& changes) {
     const auto wake = [store, changed] { resolve_now(*store, {.scopes = {changed}}); };
-    if (tx == nullptr) {
+    if (within.client != nullptr) {
+        const auto kind = store->database()->kind();
+        db::inspect_for_client(
+            within.client, kind, {}, [&](const auto& read) { store->statements(read); });
+        const auto effects = changes(store->statements());
+        db::Results results;
+        db::write_atomically(*db::wrap_client(*within.client, kind), [&](db::Transaction& in) {
+            return results = in.finish(claim::effect_calls(effects));
+        });
+        if (!within.client->in_transaction()) wake();
+        return results;
+    }
+    if (within.tx == nullptr) {
         auto results = store->write(changes(store->statements()));
         wake();
         return results;
     }
-    auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*tx));
+    auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
     handler.after_commit(wake);
     return handler.run(db::library_of(store->database()->kind()), [&](db::Transaction& in) {
         const auto& sql =
@@ -152,8 +171,8 @@ db::Results change_promise(
 }
 
 bool send_event(
-    const std::shared_ptr<Store>& store, Tx* tx, std::string_view name, std::string_view value,
-    std::chrono::milliseconds keep) {
+    const std::shared_ptr<Store>& store, Within within, std::string_view name,
+    std::string_view value, std::chrono::milliseconds keep) {
     store->check_name("an event", name);
     store->check_duration("the time to keep an event", keep);
     if (value.size() > max_value_bytes)
@@ -168,24 +187,31 @@ bool send_event(
                         std::string(value),
                         now,
                         keep,
-                        now + keep};
-    const auto insert = [&](const auto& sql) {
-        return Effects{Store::insert(sql.add_promises, event)};
-    };
-    return change_promise(store, tx, event.scope, insert).front().affected > 0;
+                        now + keep,
+                        store->next_ticket()};
+    const auto results =
+        change_promise(store, within, event.scope, [&](const sql::WorkflowSql& sql) {
+            Effects changes{Store::insert(sql.add_promises, event)};
+            if (within.client != nullptr)
+                changes.push_back(store->bound(sql.select_promise(event)));
+            return changes;
+        });
+    if (within.client == nullptr) return results.front().affected > 0;
+    const auto stored = sql::WorkflowSql::read_promises(results.back()); // clients count no rows
+    return !stored.empty() && stored.front().ordinal == event.ordinal;
 }
 
-void open_group(const std::shared_ptr<Store>& store, Tx* tx, const std::string& name) {
+void open_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
     store->check_name("a job group", name);
-    change_promise(store, tx, scope::of(scope::group, name), [&](const auto&) {
+    change_promise(store, within, scope::of(scope::group, name), [&](const auto&) {
         return Effects{store->open_group(name)};
     });
 }
 
-void close_group(const std::shared_ptr<Store>& store, Tx* tx, const std::string& name) {
+void close_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
     store->check_name("a job group", name);
     const auto key = scope::of(scope::group, name);
-    const auto results = change_promise(store, tx, key, [&](const sql::WorkflowSql& sql) {
+    const auto results = change_promise(store, within, key, [&](const sql::WorkflowSql& sql) {
         auto changes = store->close_group(name, ResultState::done);
         changes.push_back(store->bound(sql.select_promise({key})));
         return changes;
@@ -296,23 +322,37 @@ std::vector<JobResult> WorkflowClient::results(
 
 bool WorkflowClient::send_event(
     std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
-    return detail::workflow::send_event(store_, nullptr, name, value, keep);
+    return detail::workflow::send_event(store_, {}, name, value, keep);
 }
 bool WorkflowClient::send_event(
     Tx& tx, std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
-    return detail::workflow::send_event(store_, &tx, name, value, keep);
+    return detail::workflow::send_event(store_, {.tx = &tx}, name, value, keep);
 }
+bool WorkflowClient::send_event(
+    ClientSession& session, std::string_view name, std::string_view value,
+    std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, {.client = &session}, name, value, keep);
+}
+
 void WorkflowClient::open_group(std::string_view name) const {
-    detail::workflow::open_group(store_, nullptr, std::string(name));
+    detail::workflow::open_group(store_, {}, std::string(name));
 }
 void WorkflowClient::open_group(Tx& tx, std::string_view name) const {
-    detail::workflow::open_group(store_, &tx, std::string(name));
+    detail::workflow::open_group(store_, {.tx = &tx}, std::string(name));
 }
+void WorkflowClient::open_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::open_group(store_, {.client = &session}, std::string(name));
+}
+
 void WorkflowClient::close_group(std::string_view name) const {
-    detail::workflow::close_group(store_, nullptr, std::string(name));
+    detail::workflow::close_group(store_, {}, std::string(name));
 }
 void WorkflowClient::close_group(Tx& tx, std::string_view name) const {
-    detail::workflow::close_group(store_, &tx, std::string(name));
+    detail::workflow::close_group(store_, {.tx = &tx}, std::string(name));
+}
+
+void WorkflowClient::close_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::close_group(store_, {.client = &session}, std::string(name));
 }
 
 JobGroup WorkflowClient::group(

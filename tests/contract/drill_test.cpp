@@ -255,6 +255,14 @@ TEST_P(Drill, every_job_fails) {
     expect_finding("jobs_failing", "SMTP is down");
 }
 
+TEST_P(Drill, one_kind_fails_among_others_that_succeed) {
+    sql("UPDATE jobs SET kind = CASE WHEN id % 2 = 1 THEN 'mail' ELSE 'resize' END");
+    work_with([](const std::string&, const Delivery& job) {
+        return job.kind() == "mail" ? retry_after(1h) : ack();
+    });
+    expect_finding("jobs_failing", "[kind=mail]");
+}
+
 TEST_P(Drill, every_job_dies) {
     fail_all().max_attempts(1);
     expect_reason(50, "dead", "SMTP is down");

@@ -130,20 +130,21 @@ TEST_P(LeaseExpiry, expiry_is_reported_and_the_job_can_still_be_settled) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-// Simulates a slow claim: the first reading after the claim commits is two hours ahead.
+// Simulates a slow claim: it is two hours ahead from the first claim until its release. One reading
+// would not do, because services read the clock too.
 class ClockOfASlowAnswer final : public Clock {
 public:
     explicit ClockOfASlowAnswer(TestDatabase& database) : session_(database.connect()) {}
     Timestamp now() const override {
         const std::lock_guard lock(mutex_);
-        if (passed_ || session_->one("SELECT max(attempt) FROM jobs") != "2") return Clock::now();
-        passed_ = true;
-        return Clock::now() + 2h;
+        const bool is_claimed = !passed_ && session_->one("SELECT max(attempt) FROM jobs") == "2";
+        passed_ |= std::exchange(was_claimed_, is_claimed) && !is_claimed;
+        return Clock::now() + (is_claimed ? 2h : 0h);
     }
 
 private:
     mutable std::mutex mutex_;
-    mutable bool passed_ = false;
+    mutable bool was_claimed_ = false, passed_ = false;
     std::unique_ptr<Session> session_;
 };
 

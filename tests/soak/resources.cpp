@@ -32,7 +32,7 @@ void ResourceTrends::add(const std::string& name, long long value, long long sla
 void ResourceTrends::add_process(const std::string& name, int pid) {
     add(name + ".kib", status_field(pid, "RssAnon"), 1'024);
     add(name + ".threads", status_field(pid, "Threads"), 2);
-    long long descriptors = 0, sockets = 0;
+    long long descriptors = 0, sockets = 0, sqlite_files = 0;
     std::set<std::string> lock_files;
     for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", pid))) {
         std::error_code closed;
@@ -40,11 +40,13 @@ void ResourceTrends::add_process(const std::string& name, int pid) {
         // SQLite has a fixed number of lock files, each of which stays open after its first use.
         if (target.find("-rowq/") != std::string::npos && lock_files.insert(target).second)
             continue;
-        ++descriptors;
+        ++(target.ends_with(".db") || target.ends_with("-wal") ? sqlite_files : descriptors);
         if (target.starts_with("socket:")) ++sockets;
     }
     add(name + ".descriptors", descriptors, 3);
     add(name + ".sockets", sockets, 3);
+    // Like sockets, these belong to a pool that fills on demand, but each connection has two.
+    add(name + ".sqlite_files", sqlite_files, 2 * 3);
 }
 
 std::string ResourceTrends::latest() const {

@@ -3,17 +3,18 @@
 import contextlib
 import importlib
 import os
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from typing import Any
 from urllib.parse import quote, urlencode
 
 import django
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
 from django.db import close_old_connections, connections, reset_queries
 from django.utils.module_loading import autodiscover_modules
 
 from .. import _native
-from .._app import App
+from .._app import App, R, Write
 from .._errors import ConfigError, SchemaError
 
 # The members of a PostgreSQL database's OPTIONS that are not for libpq.
@@ -43,6 +44,20 @@ class DjangoApp(App):
     def options(self) -> dict[str, Any]:
         return dict(settings.TASKS[self._alias].get("OPTIONS", {}))
 
+    async def _awrite(self, connection: object, write: Write[R]) -> R:
+        if connection is not None:
+            return await super()._awrite(connection, write)
+        return await sync_to_async(lambda: self._write(None, write))()
+
+    @contextlib.asynccontextmanager
+    async def _around_coroutine(self) -> AsyncIterator[None]:
+        """Gives the ORM a thread and connections of its own, as in an ASGI request."""
+        async with ThreadSensitiveContext():  # type: ignore[no-untyped-call, unused-ignore]
+            try:
+                yield
+            finally:
+                await sync_to_async(connections.close_all)()
+
     def _default_connection(self) -> Any:
         return connections[self.options.get("DATABASE", "default")]
 
@@ -70,7 +85,8 @@ def app_of(alias: str) -> DjangoApp:
 def get_app(backend: str = "default") -> App:
     """Returns the `App` of a backend in the setting TASKS, for rowq's own tasks and schedules.
 
-    Its `enqueue` joins Django's current transaction. Raises `ConfigError` for an unknown backend.
+    Its jobs, groups and events join Django's current transaction.
+    Raises `ConfigError` for an unknown backend.
     """
     return app_of(backend)
 
@@ -132,13 +148,22 @@ def _postgres_address(given: dict[str, Any]) -> tuple[str, dict[str, Any]]:
 
 def _mysql_address(given: dict[str, Any]) -> tuple[str, dict[str, Any]]:
     options, host = given["OPTIONS"], given["HOST"] or "localhost"
-    if "read_default_file" in options:
-        raise ConfigError("rowq does not read MySQL's option files: set the backend's option URL")
-    authority = (options.get("ssl") or {}).get("ca")
-    mode = options.get(
-        "ssl_mode", "verify" if authority else "required" if options.get("ssl") else ""
-    ).lower()
-    query = {"ssl_mode": "verified" if mode.startswith("verify") else mode, "ssl_ca": authority}
+    query = _mysql_tls(options)
     if socket := host if host.startswith("/") else options.get("unix_socket"):
         return "localhost", query | {"socket": socket}
     return f"{f'[{host}]' if ':' in host else host}:{given['PORT'] or 3306}", query
+
+
+def _mysql_tls(options: dict[str, Any]) -> dict[str, Any]:
+    """Reads the options of mysqlclient and PyMySQL. rowq's connections are never less secure."""
+    given = {
+        key: value
+        for key, value in options.items()
+        if value and key.startswith(("ssl", "read_default"))
+    }
+    if isinstance(given.get("ssl"), dict):
+        given |= {f"ssl_{key}": value for key, value in given.pop("ssl").items()}
+    if unknown := given.keys() - {"ssl_ca", "ssl_mode", "ssl_verify_cert", "ssl_verify_identity"}:
+        raise ConfigError(f"rowq cannot use the database's {min(unknown)}: set the backend's URL")
+    mode = given.get("ssl_mode", "verify" if given else "").lower()
+    return {"ssl_mode": "verified" if "verify" in mode else mode, "ssl_ca": given.get("ssl_ca")}

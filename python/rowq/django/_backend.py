@@ -4,7 +4,9 @@ A payload has the members of `Backend.enqueue`. An ack deletes the job's row, so
 them.
 """
 
+import asyncio
 import contextlib
+import inspect
 import os
 import re
 import socket
@@ -12,6 +14,7 @@ import traceback
 from datetime import UTC, datetime
 from typing import Any
 
+from asgiref.sync import async_to_sync
 from django.conf import settings
 from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import TaskContext, TaskError, TaskResult, TaskResultStatus
@@ -168,8 +171,9 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
 
         started = announce(task_started, TaskResultStatus.RUNNING)
         context = [TaskContext(task_result=started)] if task.takes_context else []
+        call = _interruptible(task.func) if inspect.iscoroutinefunction(task.func) else task.call
         try:
-            value = normalize_json(task.call(*context, *started.args, **started.kwargs))
+            value = normalize_json(call(*context, *started.args, **started.kwargs))
         except Snooze:
             raise
         except Exception as error:
@@ -183,6 +187,21 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         if len(job._job.payload) > _MAX_KEPT_ARGUMENTS:
             record.update(args=[], kwargs={})
         return record
+
+
+def _interruptible(function: Any) -> Any:
+    """Like Django's `Task.call` for a coroutine, which keeps the ORM on the calling thread."""
+
+    async def call(*args: Any, **kwargs: Any) -> Any:
+        running = asyncio.create_task(function(*args, **kwargs))
+        while not (await asyncio.wait([running], timeout=0.05))[0]:
+            if current_job()._must_cancel and not running.cancelling():
+                running.cancel()
+        if running.cancelled():
+            current_job().raise_if_stop_requested()
+        return running.result()
+
+    return async_to_sync(call)
 
 
 def _now() -> str:

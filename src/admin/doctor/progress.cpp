@@ -201,6 +201,7 @@ public:
             check_failures(queue, pulse);
             check_run_time(pulse);
         }
+        if (!reported_.contains("jobs_failing")) check_failing_kinds();
     }
 
 private:
@@ -518,6 +519,30 @@ private:
             {"jobs_failing", Severity::warning, "every recent attempt in a queue has failed",
              evidence,
              "fix the handler or what it depends on; see \"rowq errors\" and the workers' logs"});
+    }
+
+    // The successes of a queue's other kinds hide these failures from check_failures(). The short
+    // period finds a busy kind soon after it has broken, and the long one finds a rare kind.
+    void check_failing_kinds() try {
+        constexpr std::int64_t many = 20;
+        if (!live().available || !tables_->target().table.has(Role::kind)) return;
+        auto shared = require_shared_state(exam_.database(), tables_->target().table, "");
+        std::map<std::pair<std::string, std::string>, std::int64_t> failing;
+        for (const int minutes : {2, 15}) {
+            for (const auto& one : shared.run_stats(now() - std::chrono::minutes(minutes))) {
+                if (!one.kind.empty() && one.failed == one.runs && one.runs >= many)
+                    failing[{one.queue, one.kind}] = one.runs;
+            }
+        }
+        for (const auto& [name, failures] : failing)
+            add(
+                {"jobs_failing", Severity::warning,
+                 "every recent attempt at one kind of job has failed",
+                 about_queue(
+                     name.first, {{"kind", name.second}, {"failures", std::to_string(failures)}}),
+                 "fix its handler or what that depends on; see \"rowq errors\""});
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
     }
 
     // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.

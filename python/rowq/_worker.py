@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 import traceback
+from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
@@ -93,6 +94,8 @@ class Worker:
         self._own_loop: threading.Thread | None = None
         self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
         self._async_jobs: set[_native.Job] = set()  # includes those that have yet to start
+        self._for_loop: deque[tuple[_native.Job, Handler]] = deque()
+        self._loop_was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
         self._on_error: Callable[[BaseException], None] | None = None
 
@@ -247,11 +250,21 @@ class Worker:
         try:
             loop = self._event_loop()
             self._async_jobs.add(job)
-            loop.call_soon_threadsafe(lambda: loop.create_task(self._run_async(job, handler)))
+            self._for_loop.append((job, handler))
+            if not self._loop_was_woken:  # a wake-up costs more than a short task
+                self._loop_was_woken = True
+                loop.call_soon_threadsafe(self._start_coroutines, loop)
         except (RuntimeError, OSError):
             logger.exception("the worker stops, because it has no event loop")
             self._native.request_stop()
-            job.snooze(0)
+            self._loop_was_woken = False
+            for unstarted, _ in [(job, handler), *self._for_loop]:
+                unstarted.snooze(0)
+
+    def _start_coroutines(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop_was_woken = False
+        while self._for_loop:
+            loop.create_task(self._run_async(*self._for_loop.popleft()))
 
     async def _run_async(self, job: _native.Job, handler: Handler) -> None:
         try:

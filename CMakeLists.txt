@@ -6,6 +6,10 @@ option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)
 option(ROWQ_SQLITE "Build the SQLite driver" ON)
 option(ROWQ_METRICS "Build rowq::metrics, which needs prometheus-cpp" ON)
+option(ROWQ_RELAY "Build rowq::relay" ON)
+option(ROWQ_NATS "Build rowq::relay_nats, which needs libnats" ON)
+option(ROWQ_RABBITMQ "Build rowq::relay_rabbitmq, which needs librabbitmq" ON)
+option(ROWQ_KAFKA "Build rowq::relay_kafka, which needs librdkafka" ON)
 option(ROWQ_CLI "Build the CLI" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_MAN_PAGES "Generate the CLI's man pages and shell completion, with Python" OFF)
 option(ROWQ_INSTALL "Add install rules" ${PROJECT_IS_TOP_LEVEL})
@@ -21,7 +25,8 @@ include(cmake/compiler.cmake)       # language level, warnings, sanitizers, ccac
 include(cmake/dependencies.cmake)   # client libraries and header-only packages
 include(cmake/library.cmake)
 include(cmake/metrics.cmake)
-include(cmake/public_targets.cmake) # rowq::rowq and rowq::metrics, static or shared
+include(cmake/relay.cmake)
+include(cmake/public_targets.cmake) # rowq::rowq and its components, static or shared
 
 if(ROWQ_CLI)
     include(cmake/cli.cmake)

@@ -6,7 +6,7 @@ MAKEFLAGS += --no-print-directory
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
-	wheel test-python test-python-slow
+	wheel test-python test-python-slow test-nats test-relay
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -40,12 +40,12 @@ setup:  ## install the packages that every target needs
 	@tools/setup check
 
 demo:  ## build what is needed, then run the main job on SQLite and show the result
-	@tools/setup build
+	@tools/setup demo
 	@tools/build $(demo_preset)
 	@ROWQ=build/$(demo_preset)/bin/rowq tools/demo
 
 demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
-	@tools/setup build
+	@tools/setup demo
 	@tools/build $(demo_preset)
 	@ROWQ=build/$(demo_preset)/bin/rowq tools/demo-ui
 
@@ -62,7 +62,7 @@ test-all:  ## everything: .ci/run, then test-rest
 	@ROWQ_REQUIRE=all $(MAKE) test-rest
 
 test-rest:  ## the stages that .ci/run omits
-	@tools/stages test-slow test-python-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
+	@tools/stages test-slow test-python-slow test-relay test-frameworks torture check-asan-slow check-tsan-slow check-files \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
@@ -77,6 +77,16 @@ test-python:  ## check the Python package and test its wheel; ONLY is passed to 
 test-python-slow:  ## its long tests: killed processes, a million tasks and 200 exits
 	@tools/setup test
 	@python/tests/run dev -m slow -k "$$ONLY"
+
+test-relay:  ## relay to NATS, RabbitMQ and Kafka's mock cluster, also through crashes; ONLY selects tests
+	@tools/setup relay
+	@tools/build dev rowq_cli
+	@ROWQ_SLOW=1 tests/relay/run dev '*' -k "$$ONLY"
+
+test-nats:  ## the quick tests of test-relay for NATS
+	@tools/setup nats
+	@tools/build quick rowq_cli
+	@tests/relay/run quick nats -k "$$ONLY"
 
 test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed Job
 	@tools/setup frameworks

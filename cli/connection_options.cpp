@@ -21,6 +21,7 @@ std::vector<std::string> secret_variables(const GlobalOptions& globals) {
         if (const auto& name = options.handler.secret_env) names.push_back(*name);
     };
     add(load_config(globals).defaults);
+    std::ranges::for_each(load_config(globals).relays, add);
     for (const auto& subscription : load_config(globals).subscriptions) {
         add(subscription);
         std::ranges::for_each(subscription.kinds, add);

@@ -86,8 +86,8 @@ void parse_literally(CLI::App& app, std::span<char*> given) {
 bool is_repeatable(const CLI::App& app) {
     return std::ranges::any_of(
         std::array{
-            "adopt", "doctor", "errors", "explain", "ls", "result", "show", "stats", "ui", "work",
-            "workers"},
+            "adopt", "doctor", "errors", "explain", "ls", "relay", "result", "show", "stats", "ui",
+            "work", "workers"},
         [&](const char* name) { return app.got_subcommand(name); });
 }
 
@@ -102,8 +102,8 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
         }
     };
     add_group(
-        "Run jobs",
-        {add_init, add_push, add_work, add_result, add_event, add_job_group, add_schedule});
+        "Run jobs", {add_init, add_push, add_work, add_relay, add_result, add_event, add_job_group,
+                     add_schedule});
     add_group("Inside a job", {add_step, add_job});
     add_group(
         "Inspect",
@@ -146,8 +146,9 @@ int run(int argc, char** argv) {
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;
         if (app.got_subcommand("step") || app.got_subcommand("job")) return; // they use no database
-        // `work` does this itself, so that it can log a mistake in the file as JSON.
-        if (!app.got_subcommand("work")) rowq::cli::complete_from_config(globals);
+        // `work` and `relay` do this themselves, to log a mistake in the file as JSON.
+        if (!app.got_subcommand("work") && !app.got_subcommand("relay"))
+            rowq::cli::complete_from_config(globals);
     });
     try {
         parse_literally(app, {argv + 1, argv + argc});

@@ -28,7 +28,7 @@ rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
 target_link_libraries(rowq_cli_core PUBLIC rowq fmt::fmt Threads::Threads rowq_metrics)
-target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto)
+target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto rowq_all_relays)
 
 # The dashboard's files are compiled into the program.
 find_file(ROWQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js DOC "Chart.js 3.9")

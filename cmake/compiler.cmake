@@ -3,12 +3,17 @@
 if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
     find_program(ROWQ_CCACHE ccache)
-    if(ROWQ_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-        # ccache needs the sloppiness and the clang option to cache files that use a precompiled
-        # header. Its depend mode saves a run of the preprocessor for each miss.
+    if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
+        # With its heap in transparent huge pages, clang is a quarter faster.
         set(CMAKE_CXX_COMPILER_LAUNCHER
-            env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ROWQ_CCACHE})
-        add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+            env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=268435456)
+        if(ROWQ_CCACHE)
+            # ccache needs the sloppiness and the clang option to cache files that use a precompiled
+            # header. Its depend mode saves a run of the preprocessor for each miss.
+            list(APPEND CMAKE_CXX_COMPILER_LAUNCHER
+                CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ROWQ_CCACHE})
+            add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+        endif()
     endif()
     if(ROWQ_TESTS)   # dozens of programs to link
         include(CheckLinkerFlag)

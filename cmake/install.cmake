@@ -42,21 +42,27 @@ install(FILES ${PROJECT_BINARY_DIR}/rowqConfig.cmake ${PROJECT_BINARY_DIR}/rowqC
 # so they are not private: `pkg-config --libs` works without `--static`.
 set(rowq_requires nlohmann_json)
 set(rowq_libs -lrowq)
-set(rowq_metrics_requires "rowq = ${PROJECT_VERSION}")
 if(NOT BUILD_SHARED_LIBS)
     list(APPEND rowq_requires fmt tomlplusplus ${rowq_driver_modules})
     cmake_path(GET ROWQ_CCTZ PARENT_PATH rowq_cctz_dir)
     list(APPEND rowq_libs -L${rowq_cctz_dir} -lcctz -pthread)
-    list(APPEND rowq_metrics_requires prometheus-cpp-core)
     install(FILES ${PROJECT_SOURCE_DIR}/cmake/cctz.cmake
         DESTINATION ${rowq_config_dir} COMPONENT development)
 endif()
 rowq_install_pkg_config(rowq "${PROJECT_DESCRIPTION}" "${rowq_requires}" "${rowq_libs}")
 
-if(ROWQ_METRICS)   # exported separately, so that other users do not need prometheus-cpp
-    rowq_install_library(${rowq_public_metrics} rowqMetricsTargets)
-    rowq_install_pkg_config(rowq-metrics "Prometheus metrics for rowq"
-        "${rowq_metrics_requires}" -lrowq_metrics)
+# Each component is exported separately, so that other users do not need its dependencies.
+foreach(name ${rowq_components})
+    rowq_install_library(${rowq_public_${name}} rowq_${name}Targets)
+    string(REPLACE "_" "-" module rowq_${name})
+    string(REPLACE "_" "-" requires "${rowq_${name}_base} = ${PROJECT_VERSION}")
+    if(NOT BUILD_SHARED_LIBS)
+        list(APPEND requires ${rowq_${name}_modules})
+    endif()
+    rowq_install_pkg_config(${module} "The component ${name} of rowq" "${requires}" -lrowq_${name})
+endforeach()
+
+if(ROWQ_METRICS)
     install(DIRECTORY ${PROJECT_SOURCE_DIR}/monitoring
         DESTINATION ${CMAKE_INSTALL_DATADIR}/rowq COMPONENT cli)
 endif()

@@ -4,8 +4,9 @@ if(NOT ROWQ_METRICS)
     return()
 endif()
 # prometheus-cpp's CMake package would also require its HTTP server and client.
-pkg_check_modules(prometheus_core QUIET IMPORTED_TARGET prometheus-cpp-core)
-if(NOT prometheus_core_FOUND)
+set(rowq_metrics_modules prometheus-cpp-core)
+pkg_check_modules(rowq_metrics_client QUIET IMPORTED_TARGET ${rowq_metrics_modules})
+if(NOT rowq_metrics_client_FOUND)
     message(STATUS "ROWQ_METRICS is off: install the Debian package prometheus-cpp-dev to build it")
     set(ROWQ_METRICS OFF)
     return()
@@ -19,4 +20,4 @@ set_target_properties(rowq_metrics PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(rowq_metrics PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq_metrics
     PUBLIC rowq
-    PRIVATE PkgConfig::prometheus_core fmt::fmt Threads::Threads)
+    PRIVATE PkgConfig::rowq_metrics_client fmt::fmt Threads::Threads)

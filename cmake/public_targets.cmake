@@ -1,4 +1,4 @@
-# Defines rowq::rowq and rowq::metrics, the targets that other projects link.
+# Defines rowq::rowq and its optional components, the targets that other projects link.
 #
 # The static libraries are always built, because the CLI and the tests call internal functions.
 # With BUILD_SHARED_LIBS, the same object files are also linked into shared libraries.
@@ -20,7 +20,7 @@ function(rowq_public_target name static)
         target_link_options(${target} PRIVATE LINKER:--version-script=${exports}
             $<$<NOT:$<BOOL:${ROWQ_SANITIZE}>>:LINKER:--no-undefined>)
         get_target_property(libraries ${static} LINK_LIBRARIES)
-        list(REMOVE_ITEM libraries rowq)
+        list(REMOVE_ITEM libraries rowq rowq_relay)
         target_link_libraries(${target} PRIVATE ${libraries})
     endif()
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
@@ -36,9 +36,14 @@ if(BUILD_SHARED_LIBS)
     target_link_libraries(rowq_shared INTERFACE nlohmann_json::nlohmann_json)
 endif()
 
+set(rowq_components ${rowq_relays})
 if(ROWQ_METRICS)
-    rowq_public_target(metrics rowq_metrics)
-    if(BUILD_SHARED_LIBS)
-        target_link_libraries(rowq_metrics_shared PUBLIC rowq_shared)
-    endif()
+    list(APPEND rowq_components metrics)
 endif()
+foreach(name ${rowq_components})
+    rowq_public_target(${name} rowq_${name})
+    string(REGEX REPLACE "_[a-z]+$" "" rowq_${name}_base rowq_${name})   # rowq, or rowq_relay for a sink
+    if(BUILD_SHARED_LIBS)
+        target_link_libraries(rowq_${name}_shared PUBLIC ${rowq_${name}_base}_shared)
+    endif()
+endforeach()

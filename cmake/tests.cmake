@@ -8,7 +8,7 @@ set(ROWQ_TEST_BIN_DIR ${PROJECT_BINARY_DIR}/tests/bin)
 
 # Include paths and driver definitions for all test sources.
 add_library(rowq_test_common INTERFACE)
-target_link_libraries(rowq_test_common INTERFACE rowq_internal GTest::gtest)
+target_link_libraries(rowq_test_common INTERFACE $<TARGET_NAME_IF_EXISTS:rowq_relay> rowq_internal GTest::gtest)
 target_include_directories(rowq_test_common INTERFACE
     ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/cli)
 target_compile_definitions(rowq_test_common INTERFACE
@@ -94,10 +94,13 @@ endif()
 
 # The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
 set(core_tests admission advisory batches deferred failover file_locks handler_options lease_takeover leases
-    limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver schedules
+    limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver relay schedules
     shutdown sqlite_writer stopping transactions wake_ups worker_pools workflow)
 list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")
 list(REMOVE_ITEM contract_tests ${core_tests})
+if(NOT ROWQ_RELAY)
+    list(FILTER core_tests EXCLUDE REGEX /relay_test)
+endif()
 
 rowq_test_program(unit rowq_unit 1 ${unit_tests})
 rowq_test_program(golden rowq_golden 1 ${golden_tests})
@@ -179,6 +182,9 @@ add_custom_target(benchmarks)
 add_dependencies(benchmarks rowq_process_measured_worker)
 # Each bench/NAME.cpp is a program, with further sources in bench/NAME/.
 file(GLOB programs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/*.cpp)
+if(NOT TARGET rowq_relay_nats OR NOT TARGET rowq_relay_rabbitmq)
+    list(FILTER programs EXCLUDE REGEX /relays.cpp$)
+endif()
 foreach(source ${programs})
     cmake_path(GET source STEM name)
     file(GLOB parts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/${name}/*.cpp)
@@ -189,6 +195,9 @@ foreach(source ${programs})
     set_target_properties(rowq_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
 endforeach()
+if(TARGET rowq_relays)
+    target_link_libraries(rowq_relays PRIVATE rowq_all_relays)
+endif()
 target_sources(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli/dashboard/result_cache.cpp)
 target_include_directories(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli)
 if(TARGET rowq_cli)

@@ -36,6 +36,7 @@ void add_step(CLI::App& app, const GlobalOptions& globals);
 void add_job(CLI::App& app, const GlobalOptions& globals);
 void add_schedule(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);
+void add_relay(CLI::App& app, const GlobalOptions& globals);
 void add_workers(CLI::App& app, const GlobalOptions& globals);
 void add_explain(CLI::App& app, const GlobalOptions& globals);
 void add_pause(CLI::App& app, const GlobalOptions& globals);

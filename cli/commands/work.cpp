@@ -1,4 +1,5 @@
-// The options of `rowq work`, which runs a shell command or sends an HTTP request for each job.
+// The options of `rowq work`, which runs a shell command or sends an HTTP request for each job, and
+// those of `rowq relay`, which publishes it.
 #include "commands/commands.hpp"
 #include "commands/work_command.hpp"
 #include "parsing.hpp"
@@ -32,7 +33,16 @@ constexpr const char* work_footer =
     "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8\n"
     "  rowq work --config rowq.toml --id 17";
 
-// The options that also apply to a configuration file. All others describe --exec or --post.
+constexpr const char* relay_footer =
+    "A job is done once the message broker has confirmed it. If the broker refuses a message for good,\n"
+    "the job is dead. While the broker is unavailable, jobs wait and use no attempts.\n"
+    "Without --to, rowq runs the [[relay]] entries of the --config file.\n"
+    "Examples:\n"
+    "  rowq relay --to nats://localhost --topic 'orders.{kind}'\n"
+    "  rowq relay --to 'amqps://app@mq.example.org?exchange=events' --secret-file /run/secrets/mq\n"
+    "  rowq relay --to kafka://k1,k2 --config rowq.toml --table outbox";
+
+// The options that also apply to a configuration file. All others describe --exec, --post or --to.
 constexpr std::array process_options{"--queue",      "--kind",   "--drain", "--check",
                                      "--id",         "--nowait", "--grace", "--listen",
                                      "--log-format", "--dry-run"};
@@ -129,11 +139,12 @@ void add_one_job_options(CLI::App& work, WorkCommand& command) {
         ->needs("--id");
 }
 
-void add_order_options(CLI::App& work, Config::Subscription& options) {
+void add_order_options(CLI::App& work, Config::Subscription& options, const char* default_order) {
     work.option_defaults()->group("Order and fairness");
     add_work_option(
         work, "--order", options.order,
-        "Which jobs run one after another. Default: that of the table", parse_ordering)
+        fmt::format("Which jobs run one after another. Default: {}", default_order).c_str(),
+        parse_ordering)
         ->check(CLI::IsMember(
             {"none", "key-local", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
              "queue-relaxed"}));
@@ -209,11 +220,57 @@ void add_service_options(CLI::App& work, WorkCommand& command) {
         "Advisory lock key, e.g. \"account-{account}\". Default: as registered");
 }
 
+void add_relay_options(CLI::App& relay, WorkCommand& command) {
+    auto& options = command.options;
+    auto& handler = options.handler;
+    add_work_option(
+        relay, "--to", handler.to,
+        "The message broker's URL: nats://, amqp:// or kafka://, or with TLS\nnats+tls://, amqps:// or kafka+tls://");
+    add_work_option(
+        relay, "--topic", handler.topic,
+        "The topic, subject or routing key, with {queue}, {kind},\n{partition_key} or {COLUMN}. Default: the queue's name");
+    relay
+        .add_option(
+            "--queue", command.queues, "The queue to relay; may be repeated. Default: default")
+        ->allow_extra_args(false);
+    relay.add_flag(
+        "--row-json", options.row_json, "Publish all columns as JSON instead of the payload");
+    relay.add_flag("--drain", command.drain, "Exit when no job is left to publish");
+    relay.add_flag("--check", command.check, "Validate the configuration, connect, and exit");
+
+    relay.option_defaults()->group("Security");
+    add_work_option(
+        relay, "--secret-file", handler.secret_file,
+        "A file with the password, token or NATS credentials");
+    add_work_option(
+        relay, "--secret-env", handler.secret_env,
+        "The name of a variable with the password or token");
+    add_work_option(relay, "--ca-file", handler.ca_file, "Trust these PEM certificates");
+    add_work_option(relay, "--cert-file", handler.cert_file, "A PEM client certificate");
+    add_work_option(
+        relay, "--key-file", handler.key_file, "Its private key, if that has its own file");
+
+    relay.option_defaults()->group("Publishing");
+    relay
+        .add_option(
+            "--workers", options.workers,
+            "Number of batches that are published at once. Default: 4")
+        ->check(CLI::Range(1, 1'000));
+    relay.add_option("--batch", options.batch, "Maximum number of jobs in a batch. Default: 1000")
+        ->check(CLI::Range(1, 50'000));
+    add_work_duration(
+        relay, "--timeout", options.timeout,
+        "Maximum wait for a connection or a confirm. Default: 10s");
+    relay.add_option(
+        "--dead-letter", options.dead_letter,
+        "Move refused jobs to this queue or table, so that their keys continue");
+}
+
 void check_work_options(const CLI::App& work, const WorkCommand& command) {
     for (const auto* option : work.parse_order()) {
         const auto name = option->get_name();
         if (!command.has_handler() && std::ranges::count(process_options, name) == 0)
-            throw UsageError(name + " requires --exec or --post");
+            throw UsageError(name + " requires " + (command.relays ? "--to" : "--exec or --post"));
     }
     const auto& exec = command.options.handler.exec;
     if (exec && exec->find_first_not_of(" \t\n") == std::string::npos)
@@ -221,6 +278,12 @@ void check_work_options(const CLI::App& work, const WorkCommand& command) {
     if (command.lock_key == "") throw UsageError("--lock-key: the key is empty");
     if (command.options.timeout == std::chrono::milliseconds(0))
         throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");
+}
+
+void run_parsed(const CLI::App& parser, const GlobalOptions& globals, WorkCommand& command) {
+    check_work_options(parser, command);
+    command.check |= command.dry_run;
+    if (const int status = run_work(globals, command)) throw CLI::RuntimeError(status);
 }
 
 } // namespace
@@ -233,15 +296,24 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     add_common_work_options(*work, *command);
     add_failure_options(*work, command->options);
     add_one_job_options(*work, *command);
-    add_order_options(*work, command->options);
+    add_order_options(*work, command->options, "that of the table");
     add_input_options(*work, command->options);
     add_request_options(*work, command->options.handler);
     add_service_options(*work, *command);
-    work->callback([&globals, command, work] {
-        check_work_options(*work, *command);
-        command->check |= command->dry_run;
-        if (const int status = run_work(globals, *command)) throw CLI::RuntimeError(status);
-    });
+    work->callback([&globals, command, work] { run_parsed(*work, globals, *command); });
+}
+
+void add_relay(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<WorkCommand>();
+    command->relays = true;
+    auto* relay = app.add_subcommand(
+        "relay", "Publish each job to NATS JetStream, RabbitMQ or Kafka, until stopped");
+    relay->footer(relay_footer);
+    add_relay_options(*relay, *command);
+    add_order_options(
+        *relay, command->options, "that of the table,\nor else key if it has a partition key");
+    add_service_options(*relay, *command);
+    relay->callback([&globals, command, relay] { run_parsed(*relay, globals, *command); });
 }
 
 } // namespace rowq::cli

@@ -1,6 +1,7 @@
 // The process of `rowq work`: its broker, listener, watchdog and log.
 #include "commands/work_command.hpp"
 
+#include "commands/relay.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
 #include "commands/work_subscriptions.hpp"
@@ -60,7 +61,9 @@ Config process_settings(const GlobalOptions& globals, const WorkCommand& command
     Config config = globals.config.empty() ? Config() : load_config(globals);
     if (command.grace) config.grace = command.grace;
     // The file's port belongs to the process that serves the file's subscriptions.
-    if (command.listen || command.has_handler() || command.id) config.listen = command.listen;
+    const bool runs_beside_it =
+        command.has_handler() || command.id || (command.relays && !config.subscriptions.empty());
+    if (command.listen || runs_beside_it) config.listen = command.listen;
     if (command.id) { // running one job changes nothing else
         config.limits.clear();
         config.schedules.clear();
@@ -183,8 +186,11 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     const auto subscriptions = work_subscriptions(broker, globals, command);
     if (listener && config.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *config.backlog_refresh);
-    for (const auto& work : subscriptions)
-        add_subscription(broker, work, context).drain(command.drain);
+    for (const auto& work : subscriptions) {
+        auto added = command.relays ? add_relay_subscription(broker, work, command.check)
+                                    : add_subscription(broker, work, context);
+        added.drain(command.drain);
+    }
     declare_limits(broker, globals, config, command.check);
     for (const auto& [name, schedule] : config.schedules)
         broker.schedule(configured_table(globals, name), schedule);

@@ -1,4 +1,4 @@
-// A parsed command line of `rowq work`.
+// A parsed command line of `rowq work` or `rowq relay`.
 #pragma once
 
 #include "global_options.hpp"
@@ -13,7 +13,8 @@
 namespace rowq::cli {
 
 struct WorkCommand {
-    Config::Subscription options; // applies with --exec or --post
+    bool relays = false;
+    Config::Subscription options; // applies with --exec, --post or --to
     std::vector<std::string> queues;
     std::vector<std::string> kinds; // empty: all
     std::optional<std::string> lock_key;
@@ -27,7 +28,9 @@ struct WorkCommand {
     std::optional<LogFormat> log_format;
     std::optional<std::string> listen;
 
-    [[nodiscard]] bool has_handler() const { return options.handler.exec || options.handler.post; }
+    [[nodiscard]] bool has_handler() const {
+        return options.handler.exec || options.handler.post || options.handler.to;
+    }
 };
 
 // Serves the queues until a signal arrives, or does what --drain, --id or --check asks for. Returns

@@ -49,7 +49,7 @@ WorkListener::~WorkListener() {
 http::Response WorkListener::respond(const http::Request& request) const {
     const auto& path = request.path;
     if (path != "/metrics" && path != "/healthz" && path != "/readyz")
-        return {.status = 404, .body = "rowq work serves /metrics, /healthz and /readyz\n"};
+        return {.status = 404, .body = "rowq serves /metrics, /healthz and /readyz\n"};
     if (request.method != "GET")
         return {.status = 405, .body = "use GET\n", .headers = {{"Allow", "GET, HEAD"}}};
     if (path == "/metrics")

@@ -31,11 +31,6 @@ bool has_handler(const Config::JobOptions& options) {
     return options.handler.exec || options.handler.post;
 }
 
-[[noreturn]] void reject_options(const Config::JobOptions& options, const std::string& problem) {
-    if (options.location.empty()) throw UsageError(problem);
-    throw std::runtime_error(options.location + ": " + problem);
-}
-
 // The subscription's kinds, and the subscription itself if it takes the remaining jobs.
 std::vector<Config::JobOptions> all_job_options(const Config::Subscription& subscription) {
     std::vector<Config::JobOptions> all(subscription.kinds.begin(), subscription.kinds.end());
@@ -79,7 +74,7 @@ std::optional<std::string> queue_of_job(
     }
 }
 
-// Several queues share one worker pool, by priority in their order.
+// Several queues of `rowq work` share one worker pool, by priority in their order.
 std::vector<WorkSubscription> from_command_line(
     Broker& broker, const GlobalOptions& globals, const WorkCommand& command) {
     WorkSubscription work{describe(globals, command.lock_key.value_or("")), command.options};
@@ -100,7 +95,7 @@ std::vector<WorkSubscription> from_command_line(
                                  : std::nullopt);
         return {work};
     }
-    if (command.queues.size() > 1)
+    if (command.queues.size() > 1 && !command.relays)
         options.worker_pool = WorkerPool{"main", options.workers.value_or(1)};
     std::vector<WorkSubscription> all;
     for (const auto& queue : command.queues) {
@@ -114,12 +109,14 @@ std::vector<WorkSubscription> from_command_line(
 }
 
 std::vector<WorkSubscription> from_file(const GlobalOptions& globals, const WorkCommand& command) {
+    const char* const entry = command.relays ? "[[relay]]" : "[[subscription]]";
     if (globals.config.empty())
-        throw UsageError(
-            "nothing to run: pass --exec, --post, or --config with a [[subscription]]");
+        throw UsageError(fmt::format(
+            "nothing to run: pass {}, or --config with a {}",
+            command.relays ? "--to" : "--exec, --post", entry));
     const auto& config = load_config(globals);
     std::vector<WorkSubscription> all;
-    for (const auto& one : config.subscriptions) {
+    for (const auto& one : command.relays ? config.relays : config.subscriptions) {
         if (globals.table_given && one.table != globals.table) continue;
         if (!command.queues.empty() && std::ranges::count(command.queues, one.queue) == 0) continue;
         if (command.id && !all.empty() && all.front().options.table != one.table)
@@ -128,12 +125,14 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals, const Work
     }
     if (all.empty() && globals.table_given && command.queues.empty())
         throw UsageError(fmt::format(
-            "--table {}: {} has no [[subscription]] to this table", globals.table, config.file));
+            "--table {}: {} has no {} to this table", globals.table, config.file, entry));
     for (const auto& queue : command.queues) {
         if (std::ranges::none_of(all, [&](const auto& one) { return one.options.queue == queue; }))
-            throw UsageError(fmt::format(
-                "--queue {}: {} has no [[subscription]] to this queue", queue, config.file));
+            throw UsageError(
+                fmt::format("--queue {}: {} has no {} to this queue", queue, config.file, entry));
     }
+    if (all.empty() && command.relays)
+        throw UsageError(config.file + " has no [[relay]]: add one, or pass --to");
     if (all.empty() && (config.schedules.empty() || command.id))
         throw UsageError(fmt::format(
             "{} has no [[subscription]] to serve: add one, or pass --exec", config.file));
@@ -252,6 +251,11 @@ Options without_timeout(Options options) {
 }
 
 } // namespace
+
+void reject_options(const Config::JobOptions& options, const std::string& problem) {
+    if (options.location.empty()) throw UsageError(problem);
+    throw std::runtime_error(options.location + ": " + problem);
+}
 
 AnyTable configured_table(GlobalOptions globals, const std::string& name) {
     globals.table = name;

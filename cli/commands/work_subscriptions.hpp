@@ -27,6 +27,9 @@ struct HandlerContext {
     std::function<bool()> is_stopping;
 };
 
+// Throws an error about the command line, or about the entry of the file that has these options.
+[[noreturn]] void reject_options(const Config::JobOptions& options, const std::string& problem);
+
 // Describes a table that the configuration file names. May use the database.
 [[nodiscard]] AnyTable configured_table(GlobalOptions globals, const std::string& name);
 

@@ -107,6 +107,7 @@ struct TableInfo {
     bool has_unique_keys = false;    ///< jobs can be deferred
     /// Why workers on this server cannot write, and so send no heartbeats. Normally empty.
     std::string read_only_reason = {};
+    bool reuses_ids = false; ///< new rows get the ids of deleted ones: SQLite without AUTOINCREMENT
 };
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.

@@ -28,7 +28,7 @@ using BackoffRange = std::pair<std::chrono::milliseconds, std::chrono::milliseco
 /// @par Thread safety
 /// Safe to read from any thread.
 struct ROWQ_API Config {
-    /// What `rowq work` does with a job. The library itself runs no commands and sends no requests.
+    /// What the CLI does with a job. The library itself runs no commands and sends no requests.
     struct Handler {
         std::optional<std::string> exec = {};           ///< a command for `sh -c`; excludes `post`
         std::map<std::string, std::string> env = {};    ///< variables that the command also gets
@@ -36,10 +36,14 @@ struct ROWQ_API Config {
         std::optional<std::string> post = {};           ///< a URL, which may contain credentials
         std::vector<std::string> headers = {};          ///< `Name: value`, or an at sign and a file
         std::optional<std::string> ca_file = {};        ///< replaces the system's certificates
-        std::optional<std::string> secret_file = {};    ///< holds the secret that signs requests
+        std::optional<std::string> secret_file = {};    ///< holds the signing secret or password
         std::optional<std::string> secret_env = {};     ///< the variable that holds that secret
         std::optional<std::string> retry_statuses = {}; ///< such as "409,429,5xx"
         bool with_parents = false;                      ///< the input includes the parents' results
+        std::optional<std::string> to = {};    ///< a message broker's URL; only in a `[[relay]]`
+        std::optional<std::string> topic = {}; ///< see relay::Options::topic
+        std::optional<std::string> cert_file = {}; ///< see relay::SinkOptions::cert_file
+        std::optional<std::string> key_file = {};  ///< see relay::SinkOptions::key_file
     };
 
     /// The options that a kind inherits from its subscription, unless it sets them itself.
@@ -132,6 +136,7 @@ struct ROWQ_API Config {
     Subscription defaults = {};     ///< `[defaults]`, which the entries include already
     std::vector<Route> routes = {}; ///< in the order of the file
     std::vector<Subscription> subscriptions = {}; ///< in the order of the file
+    std::vector<Subscription> relays = {};        ///< the `[[relay]]` entries
     std::vector<DeclaredLimit> limits = {};       ///< in the order of the file
     std::vector<DeclaredSchedule> schedules = {}; ///< in the order of the file
 

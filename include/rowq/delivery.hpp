@@ -116,6 +116,11 @@ public:
     void set_result(const T& value) const {
         if (keeps_result()) set_encoded_result(detail::encoded_bytes(value));
     }
+    /// Says why the job has failed, for a batch handler, whose exception would fail all of its jobs.
+    /// Unless the outcome is ack(), the job fails as by a JobFailure with this message and that outcome.
+    /// For retry(), the failure policy chooses the outcome.
+    void set_error(std::string message) const { state_->error_message = std::move(message); }
+
     /// Reports how far the job has got. Sends nothing: the latest report goes out with the worker's
     /// next heartbeat, within a second. May be called from any thread.
     /// @param fraction Clamped to between 0 and 1.

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <type_traits>
 
+/// @cond
 /// Converts a job's id to and from a JSON number or string, so that a step can return ids.
 template <>
 struct nlohmann::adl_serializer<rowq::Id> {
@@ -32,6 +33,7 @@ struct nlohmann::adl_serializer<rowq::Id> {
                                : rowq::Id(value.template get<std::int64_t>());
     }
 };
+/// @endcond
 
 namespace rowq {
 

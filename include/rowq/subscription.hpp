@@ -49,6 +49,7 @@ struct SubscriptionOptions : JobOptions {
     bool fair = false;
     std::map<std::string, int> weights;
     CustomSql custom;
+    std::function<void()> readiness_check;
     std::optional<std::chrono::milliseconds> keep_done;
     std::optional<std::chrono::milliseconds> keep_dead;
     std::shared_ptr<consume::Inbox> inbox; // set if a Receiver takes the jobs
@@ -235,6 +236,17 @@ public:
     Subscription& on_failure(
         std::function<Outcome(const std::exception&, const Delivery&)> policy) {
         options_->on_failure = std::move(policy);
+        return *this;
+    }
+
+    /// Claims jobs only while something that the handler depends on is available. Default: none.
+    ///
+    /// If `check` throws, the claim fails: no job uses an attempt, claims back off for up to 3 s, and
+    /// the log, Broker::health(), Admin::explain() and Admin::doctor() show the exception's message.
+    ///
+    /// @param check Called by the workers, possibly concurrently, before each claim and each poll.
+    Subscription& readiness_check(std::function<void()> check) {
+        options_->readiness_check = std::move(check);
         return *this;
     }
 

@@ -166,6 +166,7 @@ TableInfo table_info(const JobTables& tables) {
     const TableSpec& table = target.table;
     const auto version = target.database.server().version;
     const auto strategy = table.strategy();
+    const auto reuse = sql::select_if_ids_are_reused(target.dialect, table, target.catalog);
     return {
         .table = table.name(),
         .database = target.database.name(),
@@ -185,7 +186,9 @@ TableInfo table_info(const JobTables& tables) {
         .has_control_tables = tables.live().available,
         .has_kinds = table.has(Role::kind),
         .has_unique_keys = table.has(Role::unique_key),
-        .read_only_reason = read_only_reason(tables)};
+        .read_only_reason = read_only_reason(tables),
+        .reuses_ids =
+            !reuse.empty() && query::fetch(target.database, sql::Statement(reuse), {}).rows() > 0};
 }
 
 bool is_parked_value(const TableSpec& table, const Value& due_at) {

@@ -66,6 +66,7 @@ void add_registration(Proposal& proposal, db::Database& database) {
     control::Schema schema(database, proposal.table);
     const auto registered = control::look_up_registration(schema).registration;
     if (!registered) return;
+    std::erase_if(proposal.settings, [](const Setting& setting) { return setting.key == "order"; });
     if (registered->claim != "lease")
         std::erase_if(proposal.settings, [](const Setting& setting) {
             return setting.key == "locked_at" || setting.key == "locked_until";

@@ -282,6 +282,7 @@ private:
             return c.is_named({"aggregateid"}) && (is_text(c) || is_integer(c) || has_uuid_type(c));
         });
         if (subject == nullptr) return;
+        if (!subject->nullable) proposal_.settings.push_back({"order", "key"});
         std::vector headers{subject->name};
         for (const auto* column : candidates([](Evidence c) {
                  return c.is_named({"aggregatetype", "type", "eventtype"});

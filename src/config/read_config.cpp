@@ -174,6 +174,7 @@ public:
             read_options(entry, config_.defaults);
         });
         root.each("subscription", std::bind_front(&Reader::read_subscription, this));
+        root.each("relay", std::bind_front(&Reader::read_relay, this));
         root.each("limit", std::bind_front(&Reader::read_limit, this));
         root.each("schedule", std::bind_front(&Reader::read_schedule, this));
         root.finish();
@@ -320,8 +321,12 @@ private:
             if (header.starts_with('@')) header = '@' + resolved(header.substr(1));
         }
         update(handler.with_parents, entry.flag("with_parents"));
-        update(handler.ca_file, read_path(entry, "ca_file"));
         update(handler.retry_statuses, entry.text("retry_statuses"));
+        read_credentials(entry, handler);
+    }
+
+    void read_credentials(Entry& entry, Config::Handler& handler) const {
+        update(handler.ca_file, read_path(entry, "ca_file"));
         const auto file = read_path(entry, "secret_file"), variable = entry.text("secret_env");
         entry.require(!file || !variable, "set secret_file or secret_env, but not both");
         if (file || variable)
@@ -330,7 +335,7 @@ private:
 
     void read_job_options(Entry& entry, Config::JobOptions& options) const {
         options.location = entry.location();
-        read_handler(entry, options.handler);
+        if (!options.handler.to) read_handler(entry, options.handler);
         update(options.max_attempts, read_max_attempts(entry));
         update(options.backoff, entry.parsed("backoff", parse_backoff));
         update(options.timeout, entry.duration("timeout"));
@@ -339,7 +344,7 @@ private:
             "a timeout of 0 would fail every job: leave it out, or make it positive");
     }
 
-    // The keys that [defaults] and [[subscription]] have in common.
+    // The keys that [defaults], [[subscription]] and [[relay]] have in common.
     void read_options(Entry& entry, Config::Subscription& options) const {
         read_job_options(entry, options);
         update(options.row_json, entry.flag("row_json"));
@@ -388,29 +393,54 @@ private:
         });
     }
 
-    void read_subscription(Entry& entry) {
-        auto one = config_.defaults;
+    void read_source(Entry& entry, Config::Subscription& one) const {
         const auto to = read_destination(entry);
         update(one.all_queues, entry.flag("all_queues"));
         one.table = to.table;
         one.queue = one.all_queues ? "" : to.queue;
         read_options(entry, one);
-        read_kinds(entry, one);
-        const auto posts = [](const Config::JobOptions& job) { return bool(job.handler.post); };
-        check_handler_keys(entry, posts(one) || std::ranges::any_of(one.kinds, posts));
         entry.require(
             !one.all_queues || !entry.has("queue"),
             "all_queues reads every queue: leave queue out");
+        entry.require(one.batch || !entry.has("batch_wait"), "batch_wait requires batch");
+        entry.require(
+            one.worker_pool || (!entry.has("priority") && !entry.has("weight")),
+            "priority and weight need worker_pool");
+    }
+
+    // Of [defaults], only the table applies: its timeouts, attempts and secrets are meant for handlers.
+    void read_relay(Entry& entry) {
+        Config::Subscription one;
+        one.handler.to = entry.text("to").value_or("");
+        entry.require(entry.has("to"), "a relay needs a message broker: to = \"nats://HOST\"");
+        one.handler.topic = entry.text("topic");
+        one.handler.cert_file = read_path(entry, "cert_file");
+        one.handler.key_file = read_path(entry, "key_file");
+        read_credentials(entry, one.handler);
+        read_source(entry, one);
+        for (const auto* others : {&config_.subscriptions, &config_.relays}) {
+            for (const auto& other : *others)
+                entry.require(
+                    other.table != one.table || other.queue != one.queue,
+                    "this queue has another relay or subscription, and each job would reach only one of them: give each its own queue");
+        }
+        config_.relays.push_back(std::move(one));
+    }
+
+    void read_subscription(Entry& entry) {
+        auto one = config_.defaults;
+        read_source(entry, one);
+        read_kinds(entry, one);
+        const auto posts = [](const Config::JobOptions& job) { return bool(job.handler.post); };
+        check_handler_keys(entry, posts(one) || std::ranges::any_of(one.kinds, posts));
+
         entry.require(
             !one.batch || !posts(one),
             "post sends one request per job, and cannot be combined with batch");
         entry.require(
             !one.batch || one.kinds.empty(),
             "a batch holds jobs of any kind: remove batch, or give each kind its own queue");
-        entry.require(one.batch || !entry.has("batch_wait"), "batch_wait requires batch");
-        entry.require(
-            one.worker_pool || (!entry.has("priority") && !entry.has("weight")),
-            "priority and weight need worker_pool");
+
         for (const auto& other : config_.subscriptions)
             entry.require(
                 other.table != one.table || other.queue != one.queue,

@@ -135,6 +135,7 @@ Consumer::Consumer(
       workers_(
           {.max_workers = worker_count(*config.options),
            .polls_itself = config.options->drain || inbox_ != nullptr || batch_wait_.enabled() ||
+                           config.options->readiness_check ||
                            config.options->poll_interval < min_shared_poll_interval},
           context_.threads, context_.idle_workers, [this] { work(); }) {
     std::promise<void> unused;
@@ -334,6 +335,7 @@ void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
 // Claims jobs. If `settlement` is not null, sends it first, in the same round trip if possible.
 Consumer::ClaimReply Consumer::send_claim(
     Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
+    if (const auto& check = config_.options->readiness_check) check();
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     const Time sent = Time::clock::now();
     const admission::Admission::Request request{
@@ -441,7 +443,7 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
                        (config_.options->sync_settle || !scheduler_.expects_settlements());
     if (caller != Completer::Caller::worker || scheduler_.isolating(now))
         dispatch(now);
-    else if (job.decision().outcome)
+    else if (job.decision().outcome && !config_.options->readiness_check) // it may stop the claim
         advice.chained_claim = scheduler_.chain_claim(now);
     if (advice.chained_claim) prepare_claim(*advice.chained_claim, now);
     return advice;

@@ -263,6 +263,10 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
     if (const auto parked = parking(job)) return *parked;
     if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
+    if (!job.error_message.empty() && outcome != ack()) {
+        const auto chosen = outcome == retry() ? std::nullopt : std::optional(outcome);
+        return after_handler_failure(job, JobFailure(job.error_message, chosen), interrupted);
+    }
     if (job.timed_out() && outcome == retry())
         return after_handler_failure(job, std::runtime_error("the handler gave up"), false);
     return after_outcome(job, outcome, interrupted);

@@ -219,7 +219,8 @@ Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
              fmt::format(
                  "jobs are ordered by their id, column \"{}\" ({}), so with random ids such as UUIDs they run in random order",
                  id->name, id->type),
-             "set order_by to a sequence or time column", Severity::warning});
+             "set order_by to a sequence or time column, and add one if the table has none",
+             Severity::warning});
     if (table.fifo() && id != nullptr && !sql::is_integer(*id) &&
         order_has_many_ties(table, catalog))
         findings.push_back(

@@ -232,17 +232,23 @@ std::optional<Id> decode_id(const sql::Statement& statement, const Value& value)
     return bytes != nullptr ? std::optional<Id>(format_uuid(as_chars(*bytes))) : std::nullopt;
 }
 
-ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std::size_t row) {
-    ClaimedRow claimed;
+// Fills the row in place, because moving one costs about 300 instructions.
+static void read_into(
+    ClaimedRow& claimed, const sql::Statement& statement, db::Result& result, std::size_t row) {
     claimed.content.claimed_at = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
         read_output(claimed, statement.outputs[i], result.at(row, i), statement);
-    if (!statement.json_columns) return claimed;
+    if (!statement.json_columns) return;
     const auto& outputs = statement.outputs;
     const auto first = static_cast<std::size_t>(
         std::ranges::find(outputs, sql::Output::json_column) - outputs.begin());
     if (first < outputs.size())
         read_json_columns(*statement.json_columns, result.row(row).subspan(first), claimed.content);
+}
+
+ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std::size_t row) {
+    ClaimedRow claimed;
+    read_into(claimed, statement, result, row);
     return claimed;
 }
 
@@ -250,7 +256,7 @@ void append_claimed(
     std::vector<ClaimedRow>& rows, const sql::Statement& statement, db::Result result) {
     if (rows.empty()) rows.reserve(result.rows());
     for (std::size_t i = 0; i < result.rows(); ++i)
-        rows.push_back(read_claimed(statement, result, i));
+        read_into(rows.emplace_back(), statement, result, i);
 }
 
 std::map<Id, Content> read_jobs(

@@ -260,4 +260,14 @@ std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const T
     return fixed;
 }
 
+std::string select_if_ids_are_reused(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    const auto* id = catalog.find(table.column(Role::id));
+    if (&dialect != &sqlite_dialect() || id == nullptr || id->default_value != "identity")
+        return {};
+    return "SELECT 1 FROM " + (table.schema().empty() ? "" : dialect.quote(table.schema()) + ".") +
+           "sqlite_master WHERE name = " + literal(table.relation()) +
+           " COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'";
+}
+
 } // namespace rowq::detail::sql

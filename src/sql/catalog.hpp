@@ -65,6 +65,10 @@ struct Catalog {
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
     std::size_t index_width, const TableSpec* table = nullptr);
 
+// Selects a row if the database gives new rows the ids of deleted ones. Empty if it never does.
+[[nodiscard]] std::string select_if_ids_are_reused(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
+
 // The best index for one kind of search.
 struct IndexChoice {
     const CatalogIndex* index = nullptr; // null: no index fits

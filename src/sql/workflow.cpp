@@ -367,12 +367,4 @@ Statement WorkflowSql::revive() const {
     return update_job("UPDATE " + t_.name + " SET " + separated(assignments, ", "));
 }
 
-std::string WorkflowSql::reuses_ids() const {
-    const auto* id = t_.find(Role::id);
-    if (&t_.dialect != &sqlite_dialect() || id == nullptr || !is_sequence(*id)) return {};
-    return fmt::format(
-        "SELECT 1 FROM {} WHERE name = {} COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'",
-        control_.qualified("sqlite_master"), literal(table_.relation()));
-}
-
 } // namespace rowq::detail::sql

@@ -136,8 +136,6 @@ public:
     [[nodiscard]] Statement set_due_time(Timestamp due_at) const;
     [[nodiscard]] Statement doom() const;
     [[nodiscard]] Statement revive() const;
-    // Selects a row if the database gives new rows the ids of deleted ones. Empty if it never does.
-    [[nodiscard]] std::string reuses_ids() const;
 
     Inserts add_promises;     // keeps an existing row, which is then not counted as changed
     Inserts replace_promises; // for a push: a row with this key is that of an earlier job

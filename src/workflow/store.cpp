@@ -116,8 +116,9 @@ const WorkflowSql& Store::statements(const Read& read_with) {
             reject(fmt::format("the table has no column \"{}\"", column.name), ErrorCode::schema);
     }
     claim::apply_time_precision(control.dialect(), catalog, table);
+    const auto probe = sql::select_if_ids_are_reused(control.dialect(), table, catalog);
     auto built = std::make_unique<const WorkflowSql>(control, std::move(table), std::move(catalog));
-    if (const auto probe = built->reuses_ids(); !probe.empty() && fetch(probe).rows() > 0)
+    if (!probe.empty() && fetch(probe).rows() > 0)
         reject(
             fmt::format(
                 "{} refer to jobs by id, but SQLite reuses this table's ids: declare the id as "

@@ -66,6 +66,7 @@ public:
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }
 
     Content content;
+    std::string error_message; // of Delivery::set_error()
 };
 
 // Thrown when a payload or row cannot be converted to the handler's parameter type.

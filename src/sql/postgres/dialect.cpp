@@ -264,7 +264,8 @@ public:
         for (const auto& id : ids) {
             if (list.size() > 1) list += ',';
             if (const auto* number = std::get_if<std::int64_t>(&id)) {
-                fmt::format_to(std::back_inserter(list), "{}", *number);
+                const fmt::format_int digits(*number);
+                list.append(digits.data(), digits.size());
                 continue;
             }
             list += '"';

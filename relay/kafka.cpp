@@ -1,0 +1,224 @@
+// Publishes to Kafka. librdkafka connects, retries and finds partition leaders on its own threads.
+#include "address.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+#include <librdkafka/rdkafka.h>
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::relay {
+
+namespace {
+
+using Status = Receipt::Status;
+using Metadata = Owned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy>;
+using Configuration = Owned<rd_kafka_conf_t, rd_kafka_conf_destroy>;
+
+// The URL's parameters override the defaults, but not what the guarantees or the options depend on.
+Configuration configuration_of(const Address& address) {
+    const auto& given = address.options;
+    const auto timeout = std::to_string(given.timeout.count());
+    const bool uses_sasl = !address.user.empty() || address.parameters.contains("sasl.mechanism") ||
+                           address.parameters.contains("sasl.mechanisms");
+    using Properties = std::map<std::string, std::string>;
+    const Properties defaults{
+        {"client.id", "rowq"},
+        {"partitioner", "murmur2_random"}, // as in Java's client, and so in Debezium
+        {"reconnect.backoff.max.ms", "1000"},
+        // A missing topic must be reported before its messages time out.
+        {"topic.metadata.propagation.max.ms", std::to_string(given.timeout.count() / 2)},
+        {"sasl.mechanism", uses_sasl ? "PLAIN" : ""}};
+    const Properties fixed{
+        {"bootstrap.servers", address.host_list()},
+        {"enable.idempotence", "true"},
+        {"acks", "all"},
+        {"delivery.report.only.error", "false"},
+        {"message.timeout.ms", timeout},
+        {"security.protocol",
+         fmt::format("{}{}", uses_sasl ? "sasl_" : "", address.tls ? "ssl" : "plaintext")},
+        {"enable.ssl.certificate.verification", "true"},
+        {"ssl.endpoint.identification.algorithm", "https"},
+        {"ssl.ca.location", given.ca_file},
+        {"ssl.certificate.location", given.cert_file},
+        {"ssl.key.location", given.key_file},
+        {"sasl.username", address.user},
+        {"sasl.password", address.secret()}};
+
+    Configuration configuration(rd_kafka_conf_new());
+    for (const auto* properties : {&defaults, &address.parameters, &fixed}) {
+        for (const auto& [name, value] : *properties) {
+            if (properties != &fixed && fixed.contains(name))
+                address.invalid(
+                    fmt::format("rowq sets the property {} itself: leave it out", name));
+            std::array<char, 256> error{}; // not shown, because it quotes the value
+            if (!value.empty() && rd_kafka_conf_set(
+                                      configuration.get(), name.c_str(), value.c_str(),
+                                      error.data(), error.size()) != RD_KAFKA_CONF_OK)
+                address.invalid(
+                    fmt::format("librdkafka has no property {}, or its value is invalid", name));
+        }
+    }
+    return configuration;
+}
+
+bool is_topic(std::string_view name) {
+    constexpr std::string_view allowed =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    return name.size() <= 249 && name.find_first_not_of(allowed) == std::string_view::npos;
+}
+
+// A broker reports these for a whole record batch, although one record is the cause.
+bool is_about_one_record(rd_kafka_resp_err_t error) {
+    return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+           error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE ||
+           error == RD_KAFKA_RESP_ERR_INVALID_RECORD;
+}
+
+Receipt receipt_of(rd_kafka_resp_err_t error, std::string_view topic) {
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {Status::confirmed};
+    const bool is_final = is_about_one_record(error) || error == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
+                          error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
+                          error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION ||
+                          error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
+    return {
+        is_final ? Status::rejected : Status::missing,
+        fmt::format("Kafka, topic \"{}\": {}", topic, rd_kafka_err2str(error))};
+}
+
+class KafkaSink final : public Sink {
+public:
+    explicit KafkaSink(Address address) : address_(std::move(address)) {}
+
+    // librdkafka reports many errors from which it recovers, so each only prompts a request.
+    void connect() override {
+        if (producer_) rd_kafka_poll(producer_.get(), 0);
+        if (producer_ && last_error_.empty()) return;
+        if (!producer_) create_producer();
+        static_cast<void>(read_metadata());
+    }
+
+    void publish(std::span<const Message> messages, std::span<Receipt> receipts) override {
+        reports_.assign(messages.size(), RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
+        std::vector<std::size_t> sent;
+        for (std::size_t i = 0; i < messages.size(); ++i) {
+            if (auto refusal = send(messages[i], &reports_[i]))
+                receipts[i] = std::move(*refusal);
+            else
+                sent.push_back(i);
+        }
+        rd_kafka_flush(producer_.get(), timeout_ms());
+
+        std::string rejection;
+        for (const auto i : sent) {
+            receipts[i] = receipt_of(reports_[i], messages[i].topic);
+            if (is_about_one_record(reports_[i])) rejection = std::exchange(receipts[i], {}).reason;
+        }
+        explain_silence(messages, receipts);
+        // Ending the producer drops late reports, and its memory of missing or forbidden topics.
+        if (std::ranges::count(receipts, Status::confirmed, &Receipt::status) < std::ssize(sent))
+            producer_.reset();
+        if (!rejection.empty()) throw Rejection(rejection);
+    }
+
+private:
+    [[nodiscard]] int timeout_ms() const {
+        return static_cast<int>(address_.options.timeout.count());
+    }
+
+    // The callbacks run inside rd_kafka_poll() and rd_kafka_flush().
+    void create_producer() {
+        auto configuration = configuration_of(address_);
+        rd_kafka_conf_set_opaque(configuration.get(), &last_error_);
+        rd_kafka_conf_set_log_cb(configuration.get(), nullptr);
+        rd_kafka_conf_set_error_cb(
+            configuration.get(), [](rd_kafka_t*, int code, const char* reason, void* opaque) {
+                auto& last = *static_cast<std::string*>(opaque);
+                if (last.empty() || code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) last = reason;
+            });
+        rd_kafka_conf_set_dr_msg_cb(
+            configuration.get(), [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+                *static_cast<rd_kafka_resp_err_t*>(message->_private) = message->err;
+            });
+        std::array<char, 512> error{};
+        producer_.reset(
+            rd_kafka_new(RD_KAFKA_PRODUCER, configuration.get(), error.data(), error.size()));
+        if (!producer_) address_.invalid(error.data());
+        [[maybe_unused]] const auto* owned_by_producer = configuration.release();
+    }
+
+    // Messages also just time out if the cluster is down, or if it refuses to name a topic's leaders.
+    void explain_silence(std::span<const Message> messages, std::span<Receipt> receipts) {
+        if (std::ranges::count(receipts, Status::missing, &Receipt::status) == 0) return;
+        const auto metadata = read_metadata();
+        for (const auto& topic :
+             std::span(metadata->topics, metadata->topics + metadata->topic_cnt)) {
+            if (topic.err != RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) continue;
+            for (std::size_t i = 0; i < messages.size(); ++i) {
+                if (receipts[i].status == Status::missing && messages[i].topic == topic.topic)
+                    receipts[i] = receipt_of(topic.err, topic.topic);
+            }
+        }
+    }
+
+    // Covers the topics that the producer has used. Throws if the cluster is unavailable.
+    Metadata read_metadata() {
+        const rd_kafka_metadata_t* metadata = nullptr;
+        auto error = rd_kafka_fatal_error(producer_.get(), nullptr, 0);
+        if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
+            error = rd_kafka_metadata(producer_.get(), 0, nullptr, &metadata, timeout_ms());
+        rd_kafka_poll(producer_.get(), 0);
+        const auto reason = std::exchange(last_error_, "");
+        if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return Metadata(metadata);
+        producer_.reset();
+        address_.unavailable(reason.empty() ? rd_kafka_err2str(error) : reason);
+    }
+
+    // Returns nothing if the answer will be written to `report`.
+    std::optional<Receipt> send(const Message& message, rd_kafka_resp_err_t* report) {
+        if (!is_topic(message.topic))
+            return Receipt{
+                Status::rejected,
+                fmt::format(
+                    "\"{}\" is no Kafka topic: it may have up to 249 letters, digits, dots, hyphens and underscores",
+                    printable(shortened(message.topic, 100)))};
+        const auto data_of = [](const auto& text) {
+            return text ? const_cast<char*>(text->data()) : nullptr;
+        };
+        const auto size_of = [](const auto& text) { return text ? text->size() : 0; };
+        std::vector<rd_kafka_vu_t> fields{
+            {RD_KAFKA_VTYPE_TOPIC, {.cstr = message.topic.c_str()}},
+            {RD_KAFKA_VTYPE_KEY, {.mem = {data_of(message.key), size_of(message.key)}}},
+            {RD_KAFKA_VTYPE_VALUE, {.mem = {data_of(message.payload), size_of(message.payload)}}},
+            {RD_KAFKA_VTYPE_MSGFLAGS, {.i = RD_KAFKA_MSG_F_COPY}},
+            {RD_KAFKA_VTYPE_OPAQUE, {.ptr = report}}};
+        for (const auto& [name, value] : message.headers)
+            fields.push_back(
+                {RD_KAFKA_VTYPE_HEADER,
+                 {.header = {name.c_str(), value.data(), std::ssize(value)}}});
+        const Owned<rd_kafka_error_t, rd_kafka_error_destroy> error(
+            rd_kafka_produceva(producer_.get(), fields.data(), fields.size()));
+        if (!error) return std::nullopt;
+        return receipt_of(rd_kafka_error_code(error.get()), message.topic);
+    }
+
+    Address address_;
+    std::string last_error_;
+    std::vector<rd_kafka_resp_err_t> reports_; // one for each message of the current publish()
+    Owned<rd_kafka_t, rd_kafka_destroy> producer_;
+};
+
+} // namespace
+
+SinkFactory kafka(const SinkOptions& options) {
+    const Address address("Kafka", {"kafka", 9092}, {"kafka+tls", 9093}, options);
+    if (!address.path.empty()) address.invalid("the URL takes no path; set the topic separately");
+    if (address.user.empty() != address.secret().empty())
+        address.invalid("SASL needs both a user, as in kafka+tls://USER@HOST, and a secret");
+    static_cast<void>(configuration_of(address));
+    return [address] { return std::make_unique<KafkaSink>(address); };
+}
+
+} // namespace rowq::relay

@@ -1,0 +1,141 @@
+#include "mapping.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace rowq::relay {
+
+namespace {
+
+Ordering default_order(const AnyTable& table) {
+    const bool is_open = table.order() == Ordering::key_local;
+    return is_open && table.has(Role::partition_key) ? Ordering::key : table.order();
+}
+
+std::string column_named(const AnyTable& table, std::string_view name) {
+    for (const Role role : {Role::queue, Role::kind, Role::partition_key}) {
+        if (name == to_string(role) && table.has(role)) return std::string(table.column(role));
+    }
+    return std::string(name);
+}
+
+std::map<std::string, std::string> headers_of(const Delivery& job) {
+    constexpr int max_depth = 100; // dump() recurses
+    const auto limit_depth = [](int depth, auto, auto&) {
+        if (depth > max_depth) throw Rejection("the job's headers are nested too deeply");
+        return true;
+    };
+    const auto object = nlohmann::json::parse(job.headers(), limit_depth, false);
+    if (!object.is_object()) throw Rejection("the job's headers are not a JSON object");
+    std::map<std::string, std::string> headers;
+    for (const auto& [name, value] : object.get_ref<const nlohmann::json::object_t&>()) {
+        if (value.is_null()) continue;
+        headers.emplace(name, value.is_string() ? value.get<std::string>() : value.dump());
+    }
+    return headers;
+}
+
+// FNV-1a with 64 bits (RFC 9923). Unlike std::hash, it is the same in every build.
+struct StableHash {
+    void add(std::string_view part) noexcept {
+        for (const char byte : part) mix(static_cast<unsigned char>(byte));
+        mix(part.size());
+    }
+    void mix(std::uint64_t number) noexcept { value = (value ^ number) * 0x100000001b3U; }
+
+    std::uint64_t value = 0xcbf29ce484222325U;
+};
+
+} // namespace
+
+Mapping::Mapping(const AnyTable& table, const Options& options)
+    : table_(table.has(Role::payload) ? table.to_table() : table.to_table().row_json()),
+      name_(table.name()),
+      created_at_(table.column(Role::created_at)),
+      order_(options.order.value_or(default_order(table))),
+      has_debezium_layout_(table.is_header_column("aggregatetype")) {
+    if (!options.topic.empty())
+        parse_topic(table, options.topic);
+    else if (has_debezium_layout_)
+        parse_topic(table, "outbox.event.{aggregatetype}");
+    else if (options.all_queues)
+        parse_topic(table, "{queue}");
+    else
+        topic_.push_back({options.queue.empty() ? name_ : options.queue, ""});
+    if (!created_at_.empty()) read_column(table, created_at_);
+}
+
+void Mapping::parse_topic(const AnyTable& table, std::string_view topic) {
+    for (auto rest = topic; !rest.empty();) {
+        const auto open = rest.find_first_of("{}");
+        auto& part = topic_.emplace_back(TopicPart{std::string(rest.substr(0, open)), ""});
+        if (open == std::string_view::npos) return;
+        const auto close = rest.find_first_of("{}", open + 1);
+        if (rest[open] != '{' || close == std::string_view::npos || rest[close] != '}' ||
+            close == open + 1)
+            throw Error(
+                ErrorCode::invalid_config,
+                fmt::format(
+                    R"(the topic "{}" has unmatched or empty braces: write it like "orders.{{kind}}")",
+                    topic));
+        part.column = column_named(table, rest.substr(open + 1, close - open - 1));
+        read_column(table, part.column);
+        rest.remove_prefix(close + 1);
+    }
+}
+
+void Mapping::read_column(const AnyTable& table, const std::string& column) {
+    if (!table.is_header_column(column) && added_columns_.insert(column).second)
+        table_ = table_.header_column(column);
+}
+
+std::optional<std::string> Mapping::key_of(const Delivery& job) const {
+    return groups_by_queue(order_) ? job.queue() : job.partition_key();
+}
+
+// A message broker or a consumer discards a message whose id it has seen. Other tables, other databases
+// and a restored backup repeat a row's id, so the content and the creation time count as well.
+std::string Mapping::id_of(
+    const Delivery& job, const Message& message, std::string_view created_at) const {
+    auto id = to_string(job.id());
+    StableHash hash;
+    for (const auto& part : {name_, id, job.queue(), job.kind(), job.partition_key().value_or("")})
+        hash.add(part);
+    hash.add(created_at);
+    for (const auto& [name, value] : message.headers) {
+        hash.add(name);
+        hash.add(value);
+    }
+    if (const auto row = job.row_hash())
+        hash.mix(*row);
+    else
+        hash.add(message.payload.value_or(""));
+    constexpr std::size_t max_length = 64;
+    std::erase_if(id, [](char c) { return c <= ' ' || c > '~'; });
+    return fmt::format("{}-{:016x}", id.substr(0, max_length), hash.value);
+}
+
+Message Mapping::message_of(const Delivery& job, const std::optional<std::string>& payload) const {
+    Message message{.key = key_of(job), .headers = headers_of(job), .payload = payload};
+    auto& headers = message.headers;
+    for (const auto& [text, column] : topic_) {
+        message.topic += text;
+        if (column.empty()) continue;
+        const auto value = headers.find(column);
+        if (value == headers.end() || value->second.empty())
+            throw Rejection(
+                fmt::format("the topic needs the column \"{}\", which is empty", column));
+        message.topic += value->second;
+    }
+    const auto created_at = headers.contains(created_at_) ? headers[created_at_] : "";
+    for (const auto& column : added_columns_) headers.erase(column);
+    headers["rowq-id"] = message.id = id_of(job, message, created_at);
+    if (message.key) headers["rowq-key"] = *message.key;
+    if (!job.kind().empty()) headers["rowq-kind"] = job.kind();
+    if (has_debezium_layout_) headers["id"] = to_string(job.id());
+    return message;
+}
+
+} // namespace rowq::relay

@@ -1,0 +1,172 @@
+// The relay on every database, with a sink that the test controls. tests/relay has the real sinks.
+#include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/publisher.hpp>
+#include <rowq/relay.hpp>
+#include <rowq/standard_table.hpp>
+
+#include <mutex>
+#include <set>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class Relaying : public QueueTest {
+protected:
+    using Status = relay::Receipt::Status;
+    using Stored = std::map<std::string, std::string>; // each key's payloads, joined
+
+    struct ScriptedSink final : relay::Sink {
+        explicit ScriptedSink(Relaying& owner) : test(owner) {}
+        void connect() override {
+            if (test.is_down) throw std::runtime_error("the cable is cut");
+        }
+        void publish(
+            std::span<const relay::Message> messages, std::span<relay::Receipt> receipts) override {
+            const std::lock_guard lock(test.mutex);
+            ++test.rounds;
+            std::set<std::optional<std::string>> keys;
+            for (std::size_t i = 0; i < messages.size(); ++i) {
+                const auto& message = messages[i];
+                EXPECT_TRUE(keys.insert(message.key).second)
+                    << "two messages of a key are in flight";
+                test.ids.insert(message.id);
+                receipts[i] = {test.answer(message), "the broker's reason"};
+                if (receipts[i].status == Status::confirmed)
+                    test.stored[*message.key] += *message.payload;
+            }
+        }
+        Relaying& test;
+    };
+
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        worker.emplace(database().url(), options());
+        outbox = create_standard_table(
+            *worker, {.name = "outbox", .claim = strategy(), .order = Ordering::key});
+    }
+    void push(
+        const std::string& key, const std::vector<std::string>& payloads,
+        PushOptions push_options = {}) {
+        push_options.partition_key = key;
+        Publisher<std::string>(*worker, outbox, "q").push_many(payloads, push_options);
+    }
+    Subscription subscribe(const std::string& topic = {}) {
+        const auto sinks = [this] { return std::make_unique<ScriptedSink>(*this); };
+        return relay::subscribe(*worker, outbox, sinks, {.queue = "q", .topic = topic})
+            .poll_interval(often)
+            .backoff(1ms, 1ms);
+    }
+    void drain(const std::string& topic = {}) {
+        subscribe(topic).drain();
+        worker->run();
+    }
+    [[nodiscard]] std::string errors_of_dead() {
+        return session().one("SELECT errors FROM outbox WHERE failed_at IS NOT NULL");
+    }
+
+    std::function<Status(const relay::Message&)> answer = [](const auto&) {
+        return Status::confirmed;
+    };
+    std::atomic<bool> is_down = false;
+    std::mutex mutex;
+    Stored stored;
+    std::set<std::string> ids;
+    int rounds = 0;
+    rowq::Table<void> outbox = rowq::table("outbox");
+    std::optional<Broker> worker;
+};
+
+TEST_P(Relaying, publishes_keys_side_by_side_from_one_claim) {
+    for (int key = 0; key < 50; ++key) push(std::to_string(key), {"x", "x", "y"});
+    subscribe().workers(1).drain();
+    worker->run();
+    for (const auto& [key, payloads] : stored) EXPECT_EQ(payloads, "xxy");
+    EXPECT_EQ(ids.size(), 150U);
+    EXPECT_EQ(rounds, 3);
+    EXPECT_EQ(recorder->count(Event::Kind::claimed), 1U);
+}
+
+TEST_P(Relaying, finds_the_rejected_message_and_blocks_only_its_key) {
+    for (const char* key : {"a", "b", "c"}) push(key, {"1", "2", "3"});
+    answer = [](const relay::Message& message) {
+        if (message.key == "b" && message.payload == "2") throw relay::Rejection("too large");
+        return Status::confirmed;
+    };
+    drain();
+    EXPECT_EQ(stored, (Stored{{"a", "123"}, {"b", "1"}, {"c", "123"}}));
+    EXPECT_NE(errors_of_dead().find("too large"), std::string::npos);
+}
+
+TEST_P(Relaying, repeats_an_unconfirmed_message_in_its_place_and_with_its_id) {
+    push("a", {"1", "2", "3"});
+    answer = [&](const auto&) {
+        return rounds == 2 ? Status::failed : rounds == 3 ? Status::missing : Status::confirmed;
+    };
+    drain();
+    EXPECT_EQ(stored, (Stored{{"a", "123"}}));
+    EXPECT_EQ(ids.size(), 3U);
+    EXPECT_EQ(recorder->settled(Outcome::Kind::retry_after), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Kind::snooze), 1U);
+}
+
+TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
+    push("a", {"1", "2", "3"});
+    answer = [&](const auto&) {
+        is_down = rounds == 2;
+        if (is_down) throw std::runtime_error("the connection was lost");
+        return Status::confirmed;
+    };
+    subscribe();
+    worker->start();
+    ASSERT_TRUE(eventually([&] {
+        const auto health = worker->health();
+        return !health.ready && health.subscriptions.at(0).in_flight == 0 &&
+               health.problems.at(0).find("the cable is cut") != std::string::npos;
+    }));
+    EXPECT_EQ(session().column("SELECT attempt FROM outbox"), (std::vector<std::string>{"1", "1"}));
+    is_down = false;
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    EXPECT_EQ(stored, (Stored{{"a", "123"}}));
+    EXPECT_TRUE(eventually([&] { return worker->health().ready; }));
+}
+
+TEST_P(Relaying, maps_columns_and_headers) {
+    push(
+        "a", {"1"},
+        {.priority = 7, .headers = R"({"n":[1],"s":"text","none":null})", .kind = "paid"});
+    push("b", {"has no kind"});
+    answer = [](const relay::Message& message) {
+        EXPECT_EQ(message.topic, "q.paid.a-7!");
+        EXPECT_EQ(
+            message.headers, (Stored{
+                                 {"n", "[1]"},
+                                 {"s", "text"},
+                                 {"rowq-id", message.id},
+                                 {"rowq-key", "a"},
+                                 {"rowq-kind", "paid"}}));
+        return Status::confirmed;
+    };
+    for (const char* topic : {"{", "a}", "{}", "{{kind}}", "{payload}"})
+        EXPECT_THROW(subscribe(topic), Error) << topic;
+    drain("{queue}.{kind}.{partition_key}-{priority}!");
+    EXPECT_EQ(stored, (Stored{{"a", "1"}}));
+    EXPECT_NE(errors_of_dead().find("which is empty"), std::string::npos);
+}
+
+TEST_P(Relaying, works_with_limits_and_fairness) {
+    for (const char* key : {"a", "b"}) push(key, {"1", "2", "3", "4"});
+    Admin(*worker, outbox).set_limit({.queue = "q", .concurrency = 3});
+    subscribe().fair().drain();
+    worker->run();
+    EXPECT_EQ(stored, (Stored{{"a", "1234"}, {"b", "1234"}}));
+}
+
+ROWQ_CASES(Relaying, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
+
+}} // namespace rowq::test

@@ -1,0 +1,98 @@
+"""The relay to Kafka: to librdkafka's mock cluster, or to the one that ROWQ_TEST_KAFKA names."""
+
+import ctypes
+import os
+import unittest
+
+import confluent_kafka
+import scenarios
+import support
+from confluent_kafka import KafkaError
+from support import Message
+
+PRODUCE = 0  # the key of this request in Kafka's protocol
+PARTITIONS = 32  # the mock keeps only 5 MB of each
+
+
+class Kafka(scenarios.EveryBroker, support.RelayTest):
+    deduplicates = False
+    cluster = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.url = os.environ.get("ROWQ_TEST_KAFKA")
+        if cls.url:
+            return
+        cls.library = library = ctypes.CDLL("librdkafka.so.1")
+        library.rd_kafka_new.restype = library.rd_kafka_mock_cluster_new.restype = ctypes.c_void_p
+        library.rd_kafka_mock_cluster_bootstraps.restype = ctypes.c_char_p
+        owner = ctypes.c_void_p(library.rd_kafka_new(0, None, None, 0))
+        cls.cluster = ctypes.c_void_p(library.rd_kafka_mock_cluster_new(owner, 1))
+        cls.url = "kafka://" + cls.mock("cluster_bootstraps").decode()
+
+    @classmethod
+    def mock(cls, function, *arguments):
+        if not cls.cluster:
+            raise unittest.SkipTest("only the mock cluster can be made to fail")
+        return getattr(cls.library, f"rd_kafka_mock_{function}")(cls.cluster, *arguments)
+
+    def take_down(self):
+        self.mock("broker_set_down", 1)
+
+    def bring_up(self):
+        self.mock("broker_set_up", 1)
+
+    def create(self, topic):
+        if self.cluster:
+            self.mock("topic_create", topic.encode(), PARTITIONS, 1)
+
+    def consume(self, topic):
+        consumer = confluent_kafka.Consumer({
+            "bootstrap.servers": self.url.removeprefix("kafka://"), "group.id": topic,
+            "enable.partition.eof": True, "enable.auto.commit": False})
+        unread = set(consumer.list_topics(topic, support.TIMEOUT).topics[topic].partitions)
+        self.partition_count, self.partition_of, messages = len(unread), {}, []
+        consumer.assign([confluent_kafka.TopicPartition(topic, one, 0) for one in unread])
+        while unread:
+            record = consumer.poll(support.TIMEOUT)
+            if record.error():
+                self.assertEqual(record.error().code(), KafkaError._PARTITION_EOF)
+                unread.discard(record.partition())
+                continue
+            headers = {name: value.decode() for name, value in record.headers()}
+            messages.append(Message(topic, record.key().decode(), headers["rowq-id"], headers, record.value()))
+            self.partition_of[messages[-1].key] = record.partition()
+        consumer.close()
+        return messages
+
+    def test_keys_go_to_the_same_partitions_as_from_java(self):
+        hashes = {"21": -973932308, "foobar": -790332482, "abc": 479470107}  # Java's murmur2
+        for key in hashes:
+            self.push(key, "event")
+        self.drain()
+        self.consume(self.topic)
+        self.assertEqual(self.partition_of, {key: (value & 0x7FFFFFFF) % self.partition_count for key, value in hashes.items()})
+
+    def test_retriable_errors_do_not_reorder_a_key(self):
+        self.mock("push_request_errors", PRODUCE, 3, KafkaError.NOT_LEADER_FOR_PARTITION, 0, KafkaError.NOT_ENOUGH_REPLICAS)
+        self.sql(self.insert_events(0, 50, keys=1))
+        self.drain()
+        self.assertEqual([int(body) for body in self.bodies()], list(range(50)))
+
+    def test_a_refused_record_batch_kills_no_innocent_message(self):
+        self.mock("push_request_errors", PRODUCE, 1, KafkaError.MSG_SIZE_TOO_LARGE)
+        self.sql(self.insert_events(0, 50))
+        self.drain()
+        self.assertEqual(len(self.bodies()), 50)
+
+    def test_a_forbidden_message_dies(self):
+        self.mock("topic_set_error", b"forbidden", KafkaError.TOPIC_AUTHORIZATION_FAILED)
+        self.expect_rejection("authorization failed", topic="forbidden")
+
+    def test_an_unroutable_message_dies(self):
+        self.mock("topic_set_error", b"nowhere", KafkaError.UNKNOWN_TOPIC_OR_PART)
+        self.expect_rejection("Unknown topic", topic="nowhere")
+
+    def test_properties_cannot_weaken_the_guarantees(self):
+        self.expect_failure("sets the property acks", self.url + "?acks=0")
+        self.expect_failure("no property", self.url + "?compression.type=hunter2")

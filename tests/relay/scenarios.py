@@ -1,0 +1,166 @@
+"""What must hold for every message broker. These classes are mixed into a RelayTest."""
+
+import json
+import re
+import signal
+import unittest
+from pathlib import Path
+
+import psycopg
+from support import PASSWORD, SLOW, certificates, eventually, postgres
+
+TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+
+
+class EveryBroker:
+    """Needs take_down(), bring_up() and `deduplicates`."""
+
+    def test_a_message_has_the_key_headers_and_trace_of_its_job(self):
+        self.push("zoë", "a\r\nb", headers=json.dumps({"traceparent": TRACE, "n": 1}))
+        self.drain()
+        [message] = self.consume(self.topic)
+        self.assertEqual(message, (self.topic, "zoë", message.id, {
+            "traceparent": TRACE, "n": "1", "rowq-id": message.id, "rowq-key": "zoë", "rowq-kind": self.topic}, b"a\r\nb"))
+
+    def test_a_message_that_is_too_large_is_not_overtaken(self):
+        self.expect_rejection("large", payload="x" * 2_000_000)
+
+    def test_a_lower_id_that_commits_late_is_sent(self):
+        self.start()
+        with psycopg.connect(self.db) as late:
+            late.execute(self.insert_events(1, 1, keys=1))
+            self.sql(self.insert_events(2, 1, keys=1))
+            eventually(lambda: self.backlog() == 0)
+        eventually(lambda: self.backlog() == 0)
+        self.assertEqual([int(body) for body in self.bodies()], [2, 1])
+
+    def test_an_outbox_of_debezium_works_after_adopt(self):
+        topic = f"outbox.event.{self.topic}"
+        self.create(topic)
+        for table, sequence in ("plain", ""), ("ordered", ", position bigserial"):
+            self.sql(f"""CREATE TABLE {table} (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL,
+                aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload jsonb{sequence});
+                INSERT INTO {table} SELECT gen_random_uuid(), '{self.topic}', '{table}', 'Paid', to_jsonb(n)
+                FROM generate_series(1, 20) n""")
+            ids = [row[0] for row in self.sql(f"SELECT id::text FROM {table} ORDER BY payload")]
+            description = re.sub(r"(?m)^(question\.ack|rowq:).*", "", self.rowq("adopt", table).stdout)
+            config = self.file("rowq.toml", f'{description}\n[[relay]]\ntable = "{table}"\nto = "{self.url}"')
+            log = self.rowq("--config", config, "relay", "--drain").stdout
+            self.assertEqual("random order" in log, not sequence)
+            found = [message for message in self.consume(topic) if message.key == table]
+            self.assertEqual([(message.headers["id"], message.headers["type"]) for message in found],
+                             [(one, "Paid") for one in (ids if sequence else sorted(ids))])
+
+    def test_an_outage_uses_no_attempt_and_is_explained(self):
+        relay = self.start("--timeout", "2s")
+        eventually(lambda: not relay.problems())
+        self.take_down()
+        try:
+            self.push("a", "waits")
+            self.expect_outage(relay, "is unavailable")
+        finally:
+            self.bring_up()
+        eventually(lambda: self.backlog() == 0 and not relay.problems())
+        self.assertEqual(set(self.bodies()), {"waits"})
+
+    def test_two_relays_keep_every_event_in_order_through_crashes(self):
+        relays = [self.start("--lease", "3s") for _ in range(2)]
+
+        def kill_relay():
+            relays.pop(0).kill()
+            relays.append(self.start("--lease", "3s"))
+
+        def crash_broker():
+            self.take_down()
+            self.bring_up()
+
+        faults = [kill_relay, crash_broker, kill_relay, postgres().crash, kill_relay] * (2 if SLOW else 1)
+        size = 10_000 if SLOW else 3_000
+        for step, fault in enumerate(faults):
+            self.sql(f"BEGIN; {self.insert_events(-100, 100)}; ROLLBACK")
+            self.sql(self.insert_events(step * size, size))
+            eventually(lambda: self.backlog() < size)
+            fault()
+            eventually(lambda: not any(relay.problems() for relay in relays))
+        eventually(lambda: self.backlog() == 0)
+
+        messages = self.consume(self.topic)
+        total = len(faults) * size
+        first_deliveries = {}
+        for key, number in dict.fromkeys((message.key, int(message.body)) for message in messages):
+            first_deliveries.setdefault(key, []).append(number)
+        self.assertEqual(len(first_deliveries), 1000)
+        for key, numbers in first_deliveries.items():
+            self.assertEqual(numbers, list(range(int(key), total, 1000)))
+        self.assertEqual(len({message.id for message in messages}), total)
+        if self.deduplicates:
+            self.assertEqual(len(messages), total)
+
+
+class RealServer(EveryBroker):
+    """Needs `server`, and `tls_url`, where the user app needs a client certificate and PASSWORD, and may
+    not publish to the topic "forbidden"."""
+
+    def take_down(self):
+        self.server.signal(signal.SIGKILL)
+
+    def bring_up(self):
+        self.server.crash()
+
+    def credentials(self, ca="ca", password=PASSWORD):
+        folder = certificates()
+        return ["--cert-file", f"{folder}/app.pem", "--key-file", f"{folder}/app.key",
+                "--secret-file", self.file("secret", password + "\n"), *(["--ca-file", f"{folder}/{ca}.pem"] if ca else [])]
+
+    def test_an_unroutable_message_dies(self):
+        self.expect_rejection("NO_ROUTE|no JetStream stream", topic="nowhere")
+
+    def test_a_full_destination_delays_only_its_key(self):
+        small = self.topic + "small"
+        self.create(small, capacity=1)
+        for key, payload, topic in ("a", "1", small), ("a", "2", small), ("a", "3", None), ("b", "4", None):
+            self.push(key, payload, topic)
+        self.start()
+        eventually(lambda: re.search("full|maximum messages", self.rowq("explain", "2").stdout))
+        self.assertEqual([message.body for message in self.consume(small)], [b"1"])  # makes room
+        eventually(lambda: self.backlog() == 0)
+        self.assertEqual([message.body for message in self.consume(small)], [b"2"])
+        self.assertEqual(self.bodies(), ["4", "3"])
+
+    def test_a_frozen_server_gets_no_ack_and_does_not_hold_up_a_stop(self):
+        relay = self.start("--timeout", "1s")
+        eventually(lambda: not relay.problems())
+        self.server.signal(signal.SIGSTOP)
+        self.addCleanup(self.server.signal, signal.SIGCONT)
+        self.push("a", "waits")
+        self.expect_outage(relay, "is unavailable")
+        relay.process.terminate()
+        self.assertEqual(relay.process.wait(60), 0)
+
+    def test_tls_refuses_a_wrong_certificate(self):
+        self.rowq("relay", "--check", "--to", self.tls_url, *self.credentials())
+        self.expect_failure("(?i)certificate", self.tls_url, *self.credentials(ca="other-ca"))
+        self.expect_failure("(?i)certificate", self.tls_url, *self.credentials(ca=None))
+        self.expect_failure("mismatch|verify failed", self.tls_url.replace("localhost", "127.0.0.1"), *self.credentials())
+        self.expect_failure("unavailable", self.tls_url, *self.credentials()[4:])
+        no_tls = self.tls_url.partition(":")[0] + ":" + self.url.partition(":")[2]
+        self.expect_failure("unavailable", no_tls, "--timeout", "1s")
+
+    def test_a_wrong_password_is_never_shown_and_can_be_replaced(self):
+        self.push("a", "waits")
+        relay = self.start("--verbose", *self.credentials(password="hunter2-old"), url=self.tls_url)
+        self.expect_outage(relay, "is unavailable")
+        shown = relay.problems() + relay.log.read_text() + str(self.sql("SELECT * FROM rowq_workers"))
+        self.assertRegex(shown, "ACCESS_REFUSED|Authorization Violation")
+        self.assertNotIn("hunter2", shown)
+        self.credentials()
+        eventually(lambda: not relay.problems())
+
+    @unittest.skipUnless(SLOW, "takes minutes")
+    def test_a_million_events_need_under_100_mb(self):
+        self.sql(self.insert_events(0, 1_000_000) + "; ANALYZE rowq_jobs")
+        relay = self.start()
+        eventually(lambda: not self.sql("SELECT FROM rowq_jobs WHERE id = 200000"))
+        peak = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{relay.process.pid}/status").read_text())[1]
+        print(f"peak memory: {peak} kB")
+        self.assertLess(int(peak), 100_000)

@@ -114,9 +114,10 @@ test-guides:  ## run the tutorial, the grants, the Python and Node.js examples a
 	@tools/build dev rowq_cli
 	@tools/servers run -- tests/guides/run $(if $(ONLY),-k "$$ONLY")
 
-test-package: package  ## check the packages with lintian, and build the order service against them
+test-package: package  ## check the Debian packages and the Conan recipe by building programs against them
 	@tools/setup test-package
 	@tests/package/run
+	@tests/package/conan
 
 test-browser:  ## test the dashboard in headless Chromium
 	@tools/setup browser

@@ -132,7 +132,7 @@ double slowest(const std::vector<Call>& calls, int rounds) {
 void measure(Server server, const Shape& shape, const std::string& name, const Options& options) {
     const auto database = make_database(server);
     rowq::Broker broker(url_of(*database));
-    const rowq::detail::sql::InitOptions table{.keep_done = true};
+    const rowq::detail::sql::InitOptions table{.done_jobs = true};
     rowq::detail::admin::init(*rowq::detail::database_of(broker).lock(), table);
     rowq::migrate(broker);
     // InnoDB builds an index much faster by sorting than row by row.

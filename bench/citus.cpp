@@ -1,6 +1,5 @@
-// Measures the servers' CPU time per job on Citus, with the shards on one and on two data nodes.
+// Measures the servers' CPU time per job on Citus, with the shards on two and on four data nodes.
 // ROWQ_TEST_CITUS names the coordinator as a superuser. All nodes must run on this host.
-#include "admin/init.hpp"
 #include "support/postgres_database.hpp"
 
 #include <rowq/rowq.hpp>
@@ -8,16 +7,12 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <chrono>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <functional>
+#include <future>
 #include <iterator>
 #include <sstream>
-#include <string>
 #include <thread>
-#include <vector>
 
 namespace {
 
@@ -53,29 +48,36 @@ class CitusBenchmark {
 public:
     explicit CitusBenchmark(std::string url) : url_(std::move(url)) {}
 
-    // With 0 data nodes, uses an ordinary table on the coordinator.
-    void run(int data_nodes) {
+    // With 0 data nodes, uses an ordinary table on the coordinator. There are always four clients.
+    void run(int data_nodes, bool through_coordinator) {
         session_->run("DROP SCHEMA IF EXISTS rowq_bench CASCADE; CREATE SCHEMA rowq_bench");
-        options_.bucket = options_.distributed = data_nodes > 0;
-        rowq::detail::admin::init(*rowq::detail::db::open_database(url_, {}), options_);
+        {
+            rowq::Broker broker(url_);
+            jobs_ = rowq::create_standard_table(
+                broker, {.name = "rowq_bench.jobs", .distributed = data_nodes > 0});
+        }
         if (data_nodes > 0) place_shards(data_nodes);
-        constexpr int backlog = 20'000, few = 400;
-        fmt::print("{} data nodes\n", data_nodes);
-        measure("push, 100 per call", backlog, [&] { push(backlog / 100, 100); });
+        const auto nodes = session_->column(
+            "SELECT format('host=%s&port=%s', nodename, nodeport) FROM pg_dist_node WHERE groupid > 0 ORDER BY groupid");
+        clients_.assign(4, url_);
+        for (std::size_t i = 0; i < clients_.size() && !through_coordinator; ++i)
+            clients_[i] += (url_.find('?') == std::string::npos ? "?" : "&") +
+                           nodes.at(i % static_cast<std::size_t>(data_nodes));
+
+        constexpr int backlog = 200'000, few = 2'000;
+        fmt::print(
+            "{} data nodes, clients on {}\n", data_nodes,
+            through_coordinator ? "the coordinator" : "them");
+        measure("push, 100 per call", backlog, [&](auto& url) { push(url, backlog / 400, 100); });
         session_->run("ANALYZE rowq_bench.jobs");
-        measure("claim and ack, prefetching", backlog, [&] { drain(0); });
+        measure("claim and ack, prefetching", backlog, [&](auto& url) { drain(url, 0); });
         session_->run("VACUUM rowq_bench.jobs");
-        measure("push, 1 per call", few, [&] { push(few, 1); });
-        measure("claim and ack, 1 at a time", few, [&] { drain(1); });
+        measure("push, 1 per call", few, [&](auto& url) { push(url, few / 4, 1); });
+        measure("claim and ack, 1 at a time", few, [&](auto& url) { drain(url, 1); });
         session_->run("DROP SCHEMA rowq_bench CASCADE");
     }
 
 private:
-    [[nodiscard]] rowq::Table<void> jobs() const {
-        return rowq::detail::Access::make<rowq::Table<void>>(
-            rowq::detail::sql::init_description(options_));
-    }
-
     void place_shards(int data_nodes) {
         const auto moves = session_->column(fmt::format(
             "SELECT format('SELECT citus_move_shard_placement(%s, %L, %s, %L, %s, %L)', shardid,"
@@ -89,16 +91,16 @@ private:
         session_->run("CALL citus_cleanup_orphaned_resources()");
     }
 
-    void push(int calls, std::size_t jobs_per_call) const {
-        rowq::Broker broker(url_);
-        rowq::Publisher<std::string> publisher(broker, jobs(), "q");
+    void push(const std::string& url, int calls, std::size_t jobs_per_call) const {
+        rowq::Broker broker(url);
+        rowq::Publisher<std::string> publisher(broker, jobs_, "q");
         const std::vector payloads(jobs_per_call, std::string(100, 'x'));
         for (int i = 0; i < calls; ++i) publisher.push_many(payloads);
     }
 
-    void drain(std::size_t max_in_flight) const {
-        rowq::Broker broker(url_);
-        auto subscription = broker.subscribe(jobs(), "q", [](const std::string&) {}).drain();
+    void drain(const std::string& url, std::size_t max_in_flight) const {
+        rowq::Broker broker(url);
+        auto subscription = broker.subscribe(jobs_, "q", [](const std::string&) {}).drain();
         if (max_in_flight > 0)
             subscription.max_in_flight(max_in_flight);
         else
@@ -106,16 +108,22 @@ private:
         broker.run();
     }
 
-    void measure(std::string_view name, int count, const std::function<void()>& work) const {
+    void measure(
+        std::string_view name, int count,
+        const std::function<void(const std::string&)>& work) const {
         let_sessions_exit();
         std::vector<double> before;
         for (const auto& pid : postmasters_) before.push_back(server_cpu_seconds(pid));
-        work();
+        std::vector<std::future<void>> runs;
+        for (const auto& url : clients_) runs.push_back(std::async(std::launch::async, work, url));
+        for (auto& one : runs) one.get();
         let_sessions_exit();
-        fmt::print("  {:<28}", name);
+        std::vector<double> used;
+        double total = 0;
         for (std::size_t i = 0; i < postmasters_.size(); ++i)
-            fmt::print("{:>8.0f}", (server_cpu_seconds(postmasters_[i]) - before[i]) * 1e6 / count);
-        fmt::print("\n");
+            total +=
+                used.emplace_back((server_cpu_seconds(postmasters_[i]) - before[i]) * 1e6 / count);
+        fmt::print("  {:<28}{:>8.1f} ={:>8.1f}\n", name, total, fmt::join(used, ""));
     }
 
     std::string url_;
@@ -124,7 +132,8 @@ private:
         session_->column("SELECT result FROM run_command_on_all_nodes("
                          "$$SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1)$$)"
                          " JOIN pg_dist_node USING (nodeid) ORDER BY groupid");
-    rowq::detail::sql::InitOptions options_{.table = "rowq_bench.jobs"};
+    rowq::Table<void> jobs_ = rowq::standard_table();
+    std::vector<std::string> clients_; // their URLs
 };
 
 } // namespace
@@ -133,8 +142,12 @@ int main() try {
     const char* url = std::getenv("ROWQ_TEST_CITUS");
     if (url == nullptr) throw std::runtime_error("set ROWQ_TEST_CITUS to the coordinator's URL");
     CitusBenchmark benchmark(url);
-    fmt::print("Server CPU in microseconds per job: the coordinator, then each data node\n");
-    for (const int data_nodes : {0, 1, 2}) benchmark.run(data_nodes);
+    fmt::print(
+        "Server CPU in microseconds per job: the total, the coordinator, and each data node\n");
+    benchmark.run(0, true);
+    benchmark.run(2, false);
+    benchmark.run(4, false);
+    benchmark.run(4, true);
 } catch (const std::exception& error) {
     fmt::print(stderr, "citus: {}\n", error.what());
     return 1;

@@ -98,9 +98,12 @@ private:
 
 // Measures until all jobs are settled.
 struct Outbox {
-    Outbox(test::Server server, Ordering order)
+    Outbox(
+        test::Server server, Ordering order, ClaimStrategy claim = ClaimStrategy::lease,
+        bool trigger = false)
         : database(test::make_database(server)),
-          table(create_standard_table(broker, {.name = "jobs", .order = order})) {}
+          table(create_standard_table(
+              broker, {.name = "jobs", .claim = claim, .order = order, .trigger = trigger})) {}
 
     double drain_rate(Subscription subscription, long long jobs) {
         const bool has_keys = AnyTable(table).has(Role::partition_key);
@@ -134,9 +137,10 @@ double plain_rate(test::Server server, long long jobs) {
 }
 
 template <class Destination>
-double relay_rate(const std::string& url, test::Server server, long long jobs) {
+double relay_rate(
+    const std::string& url, test::Server server, ClaimStrategy claim, long long jobs) {
     const Destination destination(url);
-    Outbox outbox(server, Ordering::key);
+    Outbox outbox(server, Ordering::key, claim);
     return outbox.drain_rate(
         relay::subscribe(outbox.broker, outbox.table, Destination::sinks({url}), {topic}), jobs);
 }
@@ -167,10 +171,7 @@ template <class Destination>
 double median_latency_ms(const std::string& url, test::Server server) {
     Destination destination(url);
     destination.subscribe();
-    Outbox outbox(server, Ordering::key);
-    create_standard_table(
-        outbox.broker,
-        {.name = "jobs", .order = Ordering::key, .trigger = outbox.database->postgres()});
+    Outbox outbox(server, Ordering::key, ClaimStrategy::lease, server == test::Server::postgres);
     relay::subscribe(outbox.broker, outbox.table, Destination::sinks({url}), {topic});
     outbox.broker.start();
     std::vector<double> times;
@@ -193,10 +194,13 @@ void compare(test::Server server, const Options& options) {
     if (url == nullptr || test::missing(server) || !name.starts_with(options.only)) return;
     const bool has_target = server == test::Server::postgres;
     const auto jobs = has_target ? options.rows : std::max<long long>(options.rows / 5, key_count);
-    Comparison to_plain, to_client, to_slower, latency;
+    Comparison to_plain, to_client, to_slower, row_locks, latency;
     for (int round = 0; round < (has_target ? options.rounds : 1); ++round) {
         const double plain = plain_rate(server, jobs), client = client_rate<Destination>(url, jobs);
-        const double relayed = relay_rate<Destination>(url, server, jobs);
+        const double relayed = relay_rate<Destination>(url, server, ClaimStrategy::lease, jobs);
+        row_locks.add_round(
+            relay_rate<Destination>(url, server, ClaimStrategy::row_lock, jobs),
+            std::min(plain, client));
         to_plain.add_round(relayed, plain);
         to_client.add_round(relayed, client);
         to_slower.add_round(relayed, std::min(plain, client));
@@ -205,6 +209,7 @@ void compare(test::Server server, const Options& options) {
     to_plain.print(name, "events/s", "a plain queue");
     to_client.print(name, "events/s", "the client alone");
     to_slower.print(name, "events/s", "the slower one", {.at_least = has_target ? 0.7 : 0});
+    row_locks.print(name, "events/s, with row locks", "the slower one");
     latency.print(name, "p50 to consumer, ms", "10 ms", {.at_most = has_target ? 1.0 : 0});
 }
 
@@ -212,7 +217,7 @@ void compare(test::Server server, const Options& options) {
 
 int main(int argc, char** argv) try {
     using namespace rowq::bench;
-    const auto options = read_options({argv + 1, argv + argc}, {.workers = {}, .rows = 100'000});
+    const auto options = read_options({argv + 1, argv + argc}, {.workers = {8}, .rows = 100'000});
     if (!options)
         throw std::runtime_error("usage: relays [--rounds N] [--rows N] [--only DATABASE/BROKER]");
     fmt::print(

@@ -1,7 +1,8 @@
 #include "mapping.hpp"
 
+#include <rowq/json.hpp>
+
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -21,20 +22,17 @@ std::string column_named(const AnyTable& table, std::string_view name) {
     return std::string(name);
 }
 
-std::map<std::string, std::string> headers_of(const Delivery& job) {
-    constexpr int max_depth = 100; // dump() recurses
-    const auto limit_depth = [](int depth, auto, auto&) {
-        if (depth > max_depth) throw Rejection("the job's headers are nested too deeply");
-        return true;
-    };
-    const auto object = nlohmann::json::parse(job.headers(), limit_depth, false);
-    if (!object.is_object()) throw Rejection("the job's headers are not a JSON object");
+std::map<std::string, std::string> headers_of(const Delivery& job) try {
+    const auto object = job.headers<nlohmann::json>(); // limits the depth
+    if (!object.is_object()) throw std::runtime_error("they are not a JSON object");
     std::map<std::string, std::string> headers;
     for (const auto& [name, value] : object.get_ref<const nlohmann::json::object_t&>()) {
         if (value.is_null()) continue;
         headers.emplace(name, value.is_string() ? value.get<std::string>() : value.dump());
     }
     return headers;
+} catch (const std::runtime_error& error) {
+    throw Rejection(std::string("the job's headers are invalid: ") + error.what());
 }
 
 // FNV-1a with 64 bits (RFC 9923). Unlike std::hash, it is the same in every build.

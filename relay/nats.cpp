@@ -65,9 +65,9 @@ NatsOptions options_for(const Address& address, const Address::Host& host) {
     const bool is_jwt = secret.find("BEGIN NATS USER JWT") != std::string::npos;
     const bool is_seed = secret.starts_with("SU") && secret.size() == 58;
     if ((is_jwt || is_seed) && given.secret_file.empty())
-        address.invalid("credentials and NKey seeds must be in a file");
+        throw std::runtime_error("credentials and NKey seeds must be in a file");
     if (is_seed && user.empty())
-        address.invalid("an NKey seed needs its public key as the URL's user");
+        throw std::runtime_error("an NKey seed needs its public key as the URL's user");
     if (is_jwt)
         check(natsOptions_SetUserCredentialsFromFiles(options, given.secret_file.c_str(), nullptr));
     else if (is_seed)
@@ -129,13 +129,22 @@ bool is_valid_header(const std::string& name, const std::string& value) {
            !has("Nats-Msg-") && !has("Nats-Expected-") && !has("Nats-Rollup");
 }
 
+std::string_view text_of(const NatsMessage& reply) {
+    return {
+        natsMsg_GetData(reply.get()), static_cast<std::size_t>(natsMsg_GetDataLength(reply.get()))};
+}
+
 nlohmann::json body_of(const NatsMessage& reply) {
-    const char* data = natsMsg_GetData(reply.get());
-    return nlohmann::json::parse(data, data + natsMsg_GetDataLength(reply.get()), nullptr, false);
+    return nlohmann::json::parse(text_of(reply), nullptr, false);
 }
 
 // Empty if the reply is not from JetStream, but from an ordinary subscriber.
 std::optional<Receipt> receipt_of(const NatsMessage& reply) {
+    // Parsing every confirm is slow, so the usual form is recognized first.
+    if (const auto text = text_of(reply); text.starts_with(R"({"stream":)") &&
+                                          text.find(R"("seq":)") != text.npos &&
+                                          text.find(R"("error")") == text.npos)
+        return Receipt{Status::confirmed};
     const auto body = body_of(reply);
     if (!body.contains("stream") || !body.contains("seq")) return std::nullopt;
     const auto error = body.find("error");
@@ -324,6 +333,11 @@ SinkFactory nats(const SinkOptions& options) {
     const Address address("NATS", {"nats", 4222}, {"nats+tls", 4222}, options);
     if (!address.path.empty() || !address.parameters.empty())
         address.invalid("the URL takes no path or parameters; the subject is set as the topic");
+    try {
+        static_cast<void>(options_for(address, address.hosts.front()));
+    } catch (const std::runtime_error& error) {
+        address.invalid(error.what());
+    }
     return [address] { return std::make_unique<NatsSink>(address); };
 }
 

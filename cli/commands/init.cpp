@@ -32,7 +32,7 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     };
     auto options = command.claim.for_table(globals.table);
     options.trigger = with("trigger");
-    options.keep_done = with("done-jobs");
+    options.done_jobs = with("done-jobs");
     options.partition_key = with("partition-key");
     options.unique_keys = with("unique-keys");
     options.distributed = with("distributed");

@@ -345,8 +345,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
             "--column", command->columns, "COLUMN=VALUE for another column, may be repeated")
         ->allow_extra_args(false);
     push->add_option(
-        "--partition-key", command->partition_key,
-        "Jobs with equal keys run one at a time, in order");
+        "--partition-key", command->partition_key, "Groups jobs for order, fairness and limits");
 
     auto* lines = push->add_flag(
         "--lines", command->lines, "Enqueue one job per line of standard input, atomically");

@@ -84,7 +84,8 @@ std::vector<WorkSubscription> from_command_line(
         throw UsageError(
             "--order: a lock key and order by queue exclude each other; put the queue column into the key");
     if (options.all_queues && !groups_by_queue(options.order.value_or(work.table.order())))
-        throw UsageError("--all-queues needs order by queue: add --order queue or queue-relaxed");
+        throw UsageError(
+            "--all-queues needs order by queue: add --order queue or queue-relaxed, or else repeat --queue");
     // The limit of the job's own workers is unknown here, and a trial must not kill the job.
     if (command.id && !options.max_attempts) options.max_attempts = unlimited_attempts;
     if (options.all_queues) return {work};

@@ -37,7 +37,7 @@ struct TablePreview {
         std::vector<std::map<std::string, std::string>> samples = {};
     };
     Rows now = {};          ///< due
-    Rows later = {};        ///< delayed or leased
+    Rows later = {};        ///< scheduled, retrying or leased
     Rows never = {};        ///< finished, or left out by their status, queue, kind or a `where`
     bool complete = true;   ///< false if only the 10,000 rows at each end, by id, were read
     std::string ack = {};   ///< the SQL of an ack, with placeholders such as `{now}`

@@ -71,7 +71,7 @@ struct RegisterOptions {
     bool replace = false;
 };
 
-/// Records the claim strategy, lock key and FIFO order of `table`. From then on, Broker::start()
+/// Records the claim strategy, lock key and order of `table`. From then on, Broker::start()
 /// throws `invalid_config` for a subscription that conflicts with them. Safe to repeat.
 ///
 /// @throws Error `schema` if the table, a column of its lock key or the control tables (see

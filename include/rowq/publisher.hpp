@@ -86,7 +86,7 @@ private:
 } // namespace detail
 
 /// Enqueues jobs of type T in one queue and wakes its subscriptions: those in this process and, on
-/// PostgreSQL, those in other processes.
+/// PostgreSQL, those in other processes that are connected to the same server.
 ///
 /// In row mode, T is the table's row type, and the database assigns a `generated` id. In payload
 /// mode, T may be a std::optional; std::nullopt writes a NULL payload.

@@ -29,7 +29,7 @@ struct StandardTableOptions {
     /// Adds an indexed `partition_key` column that may be NULL, for Subscription::fair() and limits
     /// per key.
     bool partition_key = false;
-    bool keep_done = false; ///< adds `processed_at`, so that an ack keeps the row
+    bool done_jobs = false; ///< adds `processed_at`, so that an ack keeps the row
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
@@ -48,7 +48,7 @@ struct StandardTableOptions {
 /// lacks the `kind` column works too, without kinds.
 ///
 /// @param options Must be those with which the table was created. In particular, workers that omit
-///   `keep_done` would run finished jobs again.
+///   `done_jobs` would run finished jobs again.
 /// @throws Error `invalid_config` if the options are invalid or exclude each other.
 [[nodiscard]] ROWQ_API Table<void> standard_table(const StandardTableOptions& options = {});
 
@@ -69,7 +69,7 @@ struct StandardTableOptions {
 /// @param options Default: `rowq_jobs`, with leases.
 /// @param lock_timeout See MigrateOptions::lock_timeout.
 /// @throws Error `invalid_config` as standard_table(), or if the table is registered with another
-///   claim strategy, lock key or FIFO order; `schema`, before any change, if the existing table
+///   claim strategy, lock key or order; `schema`, before any change, if the existing table
 ///   lacks a column that the options need; otherwise as migrate(). With FIFO groups, missing
 ///   privileges on the control tables are an error too.
 /// @par Thread safety

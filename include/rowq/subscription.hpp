@@ -260,7 +260,7 @@ public:
         return *this;
     }
 
-    /// Makes Broker::run() return once the queue has no unfinished jobs, including delayed jobs and
+    /// Makes Broker::run() return once the queue has no unfinished jobs, including scheduled jobs and
     /// jobs running elsewhere. If several subscriptions drain, run() waits for all. Default: off.
     ///
     /// Jobs behind the dead head of a strict FIFO group, and kinds without a handler, are reported by

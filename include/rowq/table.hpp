@@ -306,7 +306,7 @@ public:
         return next;
     }
 
-    /// Sets the timestamp column that holds the due time. Enables delayed jobs and delayed retries.
+    /// Sets the timestamp column that holds the due time. Enables scheduled jobs and backoff.
     [[nodiscard]] constexpr Table due_at(TimeColumn column) const {
         return with(detail::Role::due_at, column, false);
     }

@@ -92,7 +92,7 @@ public:
     /// @throws Error `invalid_config` if the options use `database_clock`.
     explicit TestBroker(const TestDatabase& database, BrokerOptions options = {});
 
-    /// Moves the broker's clock forward so that delayed jobs become due. Active leases may expire.
+    /// Moves the broker's clock forward so that scheduled jobs become due. Active leases may expire.
     void advance(std::chrono::microseconds by);
 
     /// As Broker::start().

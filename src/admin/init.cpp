@@ -181,7 +181,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .strategy = options.claim,
         .lock_key = options.lock_key,
         .notify_trigger = options.trigger,
-        .keep_done = options.keep_done,
+        .done_jobs = options.done_jobs,
         .order = options.order,
         .partition_key = options.partition_key,
         .bucket = options.distributed,

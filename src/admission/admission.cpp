@@ -37,8 +37,6 @@ constexpr auto scarcity_memory = 1s;
 // The longest that a job may occupy a slot while it waits for a worker.
 constexpr std::chrono::microseconds max_wait_in_slot = 200ms;
 
-constexpr std::size_t jobs_per_bucket_search = 100;
-
 bool reads_every_queue(const TableSpec& table) {
     return table.all_groups() && !table.ordered_by_key();
 }
@@ -49,11 +47,6 @@ bool chooses_keys(const claim::Queue& queue) { return queue.key_plans.has_value(
 const Limit* find_limit(const Limits& limits, bool per_partition_key) {
     const auto found = std::ranges::find(limits.all, per_partition_key, &Limit::per_partition_key);
     return found == limits.all.end() ? nullptr : &*found;
-}
-
-bool has_suspect(const ClaimResult& claimed) {
-    return std::ranges::any_of(
-        claimed.rows, [](auto& job) { return job->content.attempt_uncounted; });
 }
 
 void append(ClaimResult& all, ClaimResult part) {
@@ -355,6 +348,7 @@ Admission::Admission(
       report_(std::move(report)),
       limiter_(queue, runtime) {
     if (chooses_keys(queue)) due_keys_.emplace(queue);
+    if (queue.table.bucketed()) buckets_.emplace(queue, runtime, report_);
 }
 
 Terms Admission::terms(Time now) const {
@@ -468,18 +462,23 @@ Admission::Result Admission::claim_within_limits(Draft& draft) {
     return result;
 }
 
+bool Admission::has_due_jobs(const claim::Scope& scope) {
+    if (buckets_) return buckets_->has_due_jobs(scope);
+    auto inputs = queue_.inputs(scope);
+    inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
+    const auto due = claim::retry_on_schema_change(queue_, [&] {
+        const std::array calls{query::bind(queue_.plan.inspection.due_queues, inputs)};
+        return queue_.gate->run([&] { return queue_.database.read(calls, {.lock = 250ms}); });
+    });
+    return due.front().rows() > 0;
+}
+
 // Asks for another claim when one of this subscription's jobs ends, or when the limit may have room.
 // An empty queue is reported as such, so that the subscription can idle or finish its drain.
 void Admission::wait_for_limit(const Draft& draft, Result& result) {
     const Time now = Time::clock::now();
     if (result.rows.empty() && result.rejected.empty() && now >= jobs_wait_until_.load()) {
-        auto inputs = queue_.inputs({.excluded_jobs = draft.asked.exclusions.jobs});
-        inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
-        const auto due = claim::retry_on_schema_change(queue_, [&] {
-            const std::array calls{query::bind(queue_.plan.inspection.due_queues, inputs)};
-            return queue_.gate->run([&] { return queue_.database.read(calls, {.lock = 250ms}); });
-        });
-        if (due.front().rows() == 0) return;
+        if (!has_due_jobs({.excluded_jobs = draft.asked.exclusions.jobs})) return;
         jobs_wait_until_ = now + waiting_jobs_check_interval;
     }
     result.blocked = true;
@@ -513,8 +512,9 @@ ClaimResult Admission::claim_jobs(Draft& draft) {
     queue_.topology->before_claim();
     queue_.schema->poll_missing_indexes(queue_);
     auto claimed = claim::retry_on_schema_change(queue_, [&] {
-        return queue_.table.bucketed() ? claim_buckets(draft)
-                                       : claim_in_scope(draft, draft.request);
+        if (!buckets_) return claim_in_scope(draft, draft.request);
+        return buckets_->claim(
+            draft.request, [&](auto& part) { return claim_in_scope(draft, part); });
     });
     load_jobs(claimed);
     return claimed;
@@ -540,60 +540,6 @@ ClaimResult Admission::claim_in_scope(Draft& draft, const ClaimRequest& request)
     if (queue_.table.fair() || (limits_keys && chooses_keys(queue_)))
         return KeyTurns(*this, draft, request).claim();
     return strategy_.claim(request);
-}
-
-// The result is empty only after a complete search, because the subscription then idles.
-ClaimResult Admission::claim_buckets(Draft& draft) {
-    const std::lock_guard lock(buckets_mutex_);
-    ClaimRequest part = draft.request;
-    ClaimResult all;
-    std::set<Bucket> exhausted;
-    bool searched_all = false;
-    while (all.rows.empty() && !searched_all && !part.stop.stop_requested()) {
-        if (buckets_.wants_search(Time::clock::now()))
-            searched_all = find_buckets(part.scope, exhausted);
-        try {
-            while (!buckets_.empty() && part.limit > 0 && !part.stop.stop_requested()) {
-                part.scope.bucket = buckets_.next();
-                auto claimed = claim_in_scope(draft, part);
-                const bool has_more = claimed.full && !claimed.rows.empty();
-                part.limit -= claimed.rows.size();
-                append(all, std::move(claimed));
-                // A poison suspect is released, and the isolated claim must find it in this bucket.
-                if (has_suspect(all)) break;
-                buckets_.finish_turn(has_more);
-                if (!has_more) exhausted.insert(part.scope.bucket);
-            }
-        } catch (const Error&) {
-            buckets_.finish_turn(false); // or a bucket whose claims always fail would keep its turn
-            searched_all = false;
-            if (all.rows.empty()) throw; // otherwise a later claim reports the error if it persists
-        }
-    }
-    all.full = !searched_all || !buckets_.empty();
-    return all;
-}
-
-// Returns whether every bucket with due jobs has been found.
-bool Admission::find_buckets(const claim::Scope& scope, const std::set<Bucket>& exhausted) {
-    std::vector<Id> others;
-    for (const Bucket bucket : buckets_.others(exhausted))
-        others.emplace_back(std::int64_t{bucket});
-    std::vector<Bucket> found;
-    if (!others.empty()) {
-        const auto& statement = queue_.plan.due_buckets.value();
-        auto inputs = queue_.inputs(scope);
-        inputs.ids = queue_.dialect.list_of(others);
-        inputs.limit = jobs_per_bucket_search;
-        const std::array calls{query::bind(statement, inputs)};
-        auto results = queue_.gate->run(
-            [&] { return queue_.database.read(calls, {.lock = 250ms, .spare = true}); });
-        for (std::size_t i = 0; i < results.front().rows(); ++i)
-            found.push_back(query::read_claimed(statement, results.front(), i).content.bucket);
-    }
-    const bool complete = found.size() < jobs_per_bucket_search;
-    buckets_.add(found, complete, Time::clock::now());
-    return complete;
 }
 
 // The name by which a claim can leave out the job's group or key. Null if it has none.

@@ -1,6 +1,7 @@
 // Decides which due jobs a subscription may claim, and claims them.
 #pragma once
 
+#include "admission/bucket_claims.hpp"
 #include "admission/due_keys.hpp"
 #include "admission/limiter.hpp"
 #include "admission/terms.hpp"
@@ -145,14 +146,13 @@ private:
     [[nodiscard]] Draft begin(const Request& request);
     [[nodiscard]] Result claim_within_limits(Draft& draft);
     [[nodiscard]] claim::ClaimResult claim_jobs(Draft& draft);
-    [[nodiscard]] claim::ClaimResult claim_buckets(Draft& draft);
-    [[nodiscard]] bool find_buckets(const claim::Scope& scope, const std::set<Bucket>& exhausted);
     [[nodiscard]] claim::ClaimResult claim_in_scope(
         Draft& draft, const claim::ClaimRequest& request);
     void load_jobs(claim::ClaimResult& claimed);
     void release(claim::ClaimResult& claimed);
     [[nodiscard]] Result screen(Draft& draft, claim::ClaimResult claimed);
     void charge_claimed(Draft& draft, Result& result, std::vector<bool>& rejected);
+    [[nodiscard]] bool has_due_jobs(const claim::Scope& scope);
     void wait_for_limit(const Draft& draft, Result& result);
     [[nodiscard]] std::vector<AccountId> accounts_of(
         const Limits& limits, const Content& job) const;
@@ -168,8 +168,7 @@ private:
     std::atomic<bool> has_backlog_ = false;
     std::atomic<Time> jobs_wait_until_{}; // due jobs are assumed to exist until then
 
-    std::mutex buckets_mutex_; // guards buckets_, and is held throughout a claim
-    BucketRotation buckets_;
+    std::optional<BucketClaims> buckets_;
     std::mutex search_mutex_; // guards due_keys_; lock it before `mutex_`
     std::optional<DueKeys> due_keys_;
 

@@ -43,7 +43,7 @@ void review(Proposal& proposal, Broker& broker, db::Database& database) try {
     }
     const auto described =
         parse_config(format_toml(likely), "the description").tables.at(proposal.table);
-    const TableSpec table(Access::description(described));
+    TableSpec table(Access::description(described));
     const auto& dialect = sql::dialect_for(database.kind());
     const auto catalog = preflight::read_catalog(database, table);
     explain_missing_roles(table, proposal.notes);
@@ -54,6 +54,7 @@ void review(Proposal& proposal, Broker& broker, db::Database& database) try {
     for (const auto& finding : preflight::role_warnings(table, catalog))
         proposal.notes.push_back("WARNING: " + finding.text() + ".");
     proposal.preview = preview_table(broker, described);
+    if (groups_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
     if (!index_advice(dialect, table, catalog).empty())
         proposal.indexes = required_indexes_ddl(dialect, table);
 } catch (const Error& error) {

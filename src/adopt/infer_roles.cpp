@@ -464,6 +464,7 @@ private:
                 !c.nullable && c.hints({"class", "task", "type", "worker", "method"}));
             if (is_text(c) && (c.nullable || c.values.contains("")))
                 offer(error_role(c), c.hints({"error"}));
+            if (c.hints({"key", "aggregate", "partition"})) offer(role_for("partition_key", c));
             if (is_text(c) && !expects("payload")) offer(role_for("payload", c));
             if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
             if (c.values.size() < c.cells.size() - c.nulls)

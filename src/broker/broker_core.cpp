@@ -223,6 +223,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     preflight::throw_errors(findings);
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
+    if (auto& shards = opened.queue.shards)
+        shards = shard_maps_.try_emplace(config.table.name(), shards).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{

@@ -119,6 +119,7 @@ private:
     ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
+    std::map<std::string, std::shared_ptr<query::ShardMap>> shard_maps_; // by table
     std::atomic<std::size_t> connections_ = 0; // the automatic size of the pool
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
     std::mutex mutex_;      // guards the members below

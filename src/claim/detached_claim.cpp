@@ -150,8 +150,7 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
         auto& session = open->session();
         // On Citus, the handler's writes and the ack may be on different servers.
         if (queue_.table.bucketed())
-            query::require_two_phase_commit(
-                run_on(session, warning), {queue_.dialect, queue_.table}, first.content.bucket);
+            queue_.shards->require_two_phase_commit(run_on(session, warning), first.content.bucket);
         ack_batch(queue_, session, acked, tokens, warning);
         if (!effects.empty()) static_cast<void>(session.run(effects, {.lock_wait = &warning}));
         open->commit();

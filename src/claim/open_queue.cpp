@@ -140,6 +140,14 @@ Opened open_queue(
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
     queue.handler_takes_tx = request.writes;
+    if (queue.table.bucketed()) {
+        queue.gate = std::make_shared<TableLockGate>(int{all_buckets.size() / 4});
+        // A node that hangs must leave time to renew the leases on the others.
+        const auto timeout = std::clamp<std::chrono::milliseconds>(
+            queue.lease / 6, std::chrono::seconds(1), std::chrono::seconds(10));
+        queue.shards = std::make_shared<query::ShardMap>(
+            database, queue.table, timeout, std::chrono::milliseconds(300));
+    }
     queue.key_plans = std::move(key_plans);
     queue.key_weights = request.options.weights;
     queue.schema =

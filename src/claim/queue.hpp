@@ -2,8 +2,10 @@
 #pragma once
 
 #include "claim/table_lock_gate.hpp"
+#include "db/conflict_retry.hpp"
 #include "db/database.hpp"
 #include "query/bind.hpp"
+#include "query/shard_map.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
 
@@ -80,6 +82,7 @@ struct Queue {
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
+    std::shared_ptr<query::ShardMap> shards = {}; // null without buckets
     bool handler_takes_tx = false;
     std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
     std::map<std::string, int> key_weights = {}; // see Subscription::fair()
@@ -90,6 +93,28 @@ struct Queue {
         if (!key) return std::get<Plan>(plan.claim);
         const auto& plans = key_plans.value();
         return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
+    }
+
+    // Like the methods of Database, for work in one bucket; see ShardMap::run(). Writes are retried
+    // after a conflict.
+    db::Results transact(
+        Bucket bucket, const db::RunOptions& options, const db::Database::Work& work) const {
+        return query::ShardMap::run(
+            shards.get(), bucket, options, [&](const db::RunOptions& adapted) {
+                return db::retry_on_conflict(
+                    database, [&] { return database.transact(work, adapted); });
+            });
+    }
+    [[nodiscard]] db::Results read(
+        Bucket bucket, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        return query::ShardMap::run(shards.get(), bucket, options, [&](auto adapted) {
+            return database.read(calls, adapted);
+        });
+    }
+    db::Results write(
+        Bucket bucket, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        if (calls.empty()) return {};
+        return transact(bucket, options, [&](db::Transaction& in) { return in.finish(calls); });
     }
 
     // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's

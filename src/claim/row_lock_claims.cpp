@@ -1,6 +1,7 @@
 // The row-lock claim strategy. A transaction locks the row, stays open while the handler runs, and
 // commits with the settlement.
 #include "base/value_conversions.hpp"
+#include "claim/custom_statements.hpp"
 #include "claim/fifo/sequences.hpp"
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
@@ -336,6 +337,7 @@ private:
         LockWaitWarning& warning);
     [[nodiscard]] std::vector<db::Call> calls_of(
         std::span<const FinishedJob> rows, std::vector<std::size_t>& first) const;
+    [[nodiscard]] std::optional<db::Call> ack_all(std::span<const FinishedJob> rows) const;
     void settle_rows(
         db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
         LockWaitWarning& warning, bool is_part = false);
@@ -454,13 +456,29 @@ std::vector<db::Call> RowLockBatches::calls_of(
     return calls;
 }
 
+// Returns one call for all rows, if they are several and each is a plain ack.
+std::optional<db::Call> RowLockBatches::ack_all(std::span<const FinishedJob> rows) const {
+    const auto& statement = queue_.plan.settlement.ack_locked;
+    if (!statement || rows.size() < 2) return std::nullopt;
+    std::vector<Id> ids;
+    for (const auto& row : rows) {
+        if (!acks_in_order(row) || custom_settlement(queue_, row.settlement) != nullptr)
+            return std::nullopt;
+        ids.push_back(row.held->content.id);
+    }
+    auto inputs = queue_.inputs();
+    inputs.ids = queue_.dialect.list_of(ids);
+    return query::bind(*statement, inputs);
+}
+
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
 // the error, and those behind them in a sequence, return to the queue.
 void RowLockBatches::settle_rows(
     db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
     LockWaitWarning& warning, bool is_part) {
     std::vector<std::size_t> first;
-    auto calls = calls_of(rows, first);
+    const auto as_one = ack_all(rows);
+    auto calls = as_one ? std::vector{*as_one} : calls_of(rows, first);
     if (calls.empty()) return;
     if (check_constraints_) calls.push_back(query::bind(*check_constraints_, {}));
     // A part must be sure of its savepoint, or its rollback would undo the part before it.
@@ -472,7 +490,9 @@ void RowLockBatches::settle_rows(
     const auto settled = db::capture_error([&] {
         if (!in_turn) throw out_of_turn_error();
         auto results = session.run(calls, {.lock_wait = &warning});
-        for (std::size_t i = 0; i < rows.size(); ++i) {
+        if (as_one && results[is_part ? 0 : 1].affected != std::ssize(rows))
+            throw out_of_turn_error();
+        for (std::size_t i = 0; !as_one && i < rows.size(); ++i) {
             if (first[i] == first[i + 1]) continue;
             errors[i] = check(session, rows[i], results[first[i] + (is_part ? 0 : 1)]);
             if (errors[i] && rows.size() > 1 && acks_in_order(rows[i])) throw out_of_turn_error();

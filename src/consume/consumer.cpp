@@ -36,7 +36,11 @@ Admission::Result BatchWait::claim(Admission& admission, const Admission::Reques
 }
 
 // Returns when the next batch should start, or Time::max() if no job is due.
-BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_t batch_size) {
+BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_t batch_size) try {
+    // The count needs every shard. Without it, the healthy ones run their jobs at once.
+    if (queue_.shards &&
+        std::ranges::any_of(all_buckets, [&](Bucket one) { return queue_.shards->is_down(one); }))
+        return {};
     const auto& statement = queue_.plan.due_ids.value();
     const std::size_t limit = batch_size + in_flight_.size();
     auto inputs = queue_.inputs(scope);
@@ -58,6 +62,9 @@ BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_
         start = std::min(start, deadline);
     }
     return deadlines_.size() >= batch_size || due.rows() >= limit ? now : start;
+} catch (const Error&) {
+    if (!queue_.shards) throw;
+    return {};
 }
 
 namespace {

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "control/registration.hpp"
+#include "sql/postgres/citus.hpp"
 
 #include <fmt/format.h>
 
@@ -44,6 +45,11 @@ void Schema::require(TableAccess access, std::string_view feature, std::string_v
     const auto cause =
         access == TableAccess::denied ? ErrorCause::permission_denied : ErrorCause::other;
     throw Error(ErrorCode::schema, text, {.table = job_table_, .cause = cause});
+}
+
+std::optional<preflight::CitusTable> Schema::citus_table() {
+    return preflight::read_citus_table(
+        database_, TableSpec(Access::description(rowq::table(job_table_).id("id"))));
 }
 
 sql::Catalog Schema::job_table_catalog() {
@@ -112,6 +118,13 @@ MigrateResult migrate(Schema& schema) try {
     MigrateResult result;
     result.known_version = steps.back().version;
     result.version = std::max(result.known_version, recorded.empty() ? 0 : *recorded.rbegin());
+    const auto citus = schema.citus_table();
+    if (citus && !citus->on_coordinator) { // new tables would exist on this node only
+        if (recorded.contains(result.known_version)) return result;
+        throw Error(
+            ErrorCode::invalid_config,
+            "this server is a Citus data node: migrate on the coordinator");
+    }
     // A recorded step is repeated if its table has been dropped, and so are the steps after it.
     auto step = std::ranges::find_if(steps, [&](const sql::Migration& one) {
         return !recorded.contains(one.version) || schema.locate(one.table) == TableAccess::missing;
@@ -120,6 +133,8 @@ MigrateResult migrate(Schema& schema) try {
         for (const auto& statement : step->statements) schema.write(statement);
         result.applied.push_back(step->version);
     }
+    if (citus && (!citus->shares_control_tables || !result.applied.empty()))
+        schema.write(sql::share_control_tables_ddl(schema.job_table()));
     return result;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "preflight/topology.hpp"
 #include "sql/control_tables.hpp"
 
 namespace rowq::detail::control {
@@ -29,6 +30,7 @@ public:
 
     // The job table's columns and indexes. There are no columns if the table does not exist.
     [[nodiscard]] sql::Catalog job_table_catalog();
+    [[nodiscard]] std::optional<preflight::CitusTable> citus_table();
 
     [[nodiscard]] db::Result read(const std::string& statement);
     // Commits one idempotent statement, and returns the number of rows that it changed.

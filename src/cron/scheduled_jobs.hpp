@@ -3,6 +3,7 @@
 
 #include "db/database.hpp"
 #include "publish/column_values.hpp"
+#include "query/shard_map.hpp"
 #include "sql/catalog.hpp"
 
 #include <rowq/schedule.hpp>
@@ -45,6 +46,7 @@ private:
     TableSpec table_;
     db::RunOptions limits_;
     sql::Catalog catalog_;
+    std::shared_ptr<query::ShardMap> shards_; // null without buckets
 };
 
 } // namespace rowq::detail::cron

@@ -30,7 +30,9 @@ struct RunOptions {
     bool spare = false;
     // The transaction's isolation level. Empty: READ COMMITTED, or SQLite's only level.
     std::optional<Isolation> isolation = {};
-    bool grows_pool = false; // see Pool::acquire_or_grow()
+    bool grows_pool = false;      // see Pool::acquire_or_grow()
+    bool retries_timeouts = true; // once, on a new connection, like any other loss of a connection
+    bool stays_local = false;     // on Citus: it needs no other node, so no settings are sent along
 };
 
 // Notified repeatedly, on the waiting thread, while a run is blocked by another session's lock.

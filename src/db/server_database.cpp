@@ -77,6 +77,7 @@ Results ServerDatabase::transact(const Work& work, RunOptions limits) {
             // The connection may have died after the pool checked it. Retry once if nothing can
             // have been committed.
             if (again || !error.connection_lost() || error.outcome_unknown()) throw;
+            if (!limits.retries_timeouts && error.cause() == ErrorCause::timeout) throw;
         }
     }
 }

@@ -114,7 +114,10 @@ Findings check_columns(
     };
     for (const auto& column : request.table.columns()) {
         if (!column.may_be_missing)
-            require(column.name, fmt::format("the role {}", column.role_name()));
+            require(
+                column.name, column.role == Role::header_column
+                                 ? "a header or a template"
+                                 : fmt::format("the role {}", column.role_name()));
     }
     const auto* kind = request.table.find(Role::kind);
     if (request.routes_kinds &&
@@ -135,7 +138,7 @@ Findings check_columns(
         findings.push_back(
             {ErrorCode::schema, "order by key needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +
-                 "\" NOT NULL, and give a unique key to each job that needs no ordering; \"rowq init --order key\" creates such a table"});
+                 "\" NOT NULL, and give a unique key to each job that needs no ordering; \"rowq init --order key\" creates such a table. Or choose the order none"});
     return findings;
 }
 

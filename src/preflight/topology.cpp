@@ -15,20 +15,6 @@ namespace rowq::detail::preflight {
 
 namespace {
 
-std::optional<CitusTable> read_citus_table(db::Database& database, const TableSpec& table) {
-    if (database.kind() != db::Kind::postgres ||
-        query::fetch(database, sql::select_citus_extension(), {}).rows() == 0)
-        return std::nullopt;
-    const auto found = query::fetch(database, sql::select_citus_distribution(table), {});
-    if (found.rows() == 0) return std::nullopt;
-    const auto column = as_text(found.at(0, 0)).value_or("");
-    return CitusTable{
-        .column = column,
-        .by_bucket = table.bucketed() && column == table.column(Role::bucket),
-        .single_copy = as_bool(found.at(0, 1)) == true,
-        .on_coordinator = as_bool(found.at(0, 2)) == true};
-}
-
 Findings check_citus_table(const CitusTable& table) {
     const auto refusal = [](std::string message, std::string hint) {
         return Findings{{ErrorCode::invalid_config, std::move(message), std::move(hint)}};
@@ -50,11 +36,10 @@ Findings check_citus_table(const CitusTable& table) {
         return refusal(
             "Citus replicates the table's shards, so claims cannot lock rows",
             "distribute it with citus.shard_replication_factor = 1, and give each node a standby");
-    if (!table.on_coordinator)
+    if (!table.on_coordinator && !table.shares_control_tables)
         return refusal(
-            "this server is a Citus data node, which sees neither the control tables nor the "
-            "notifications of other nodes",
-            "connect workers to the coordinator");
+            "this server is a Citus data node that cannot see the control tables, so a worker would miss pauses and limits",
+            "on the coordinator, call citus_set_coordinator_host() and run \"rowq migrate\"");
     return {};
 }
 
@@ -107,6 +92,21 @@ Findings check_topology(const Topology& topology, const Features& features) {
                  fmt::join(topology.foreign_tables, ", ")),
              "use a local table or partition, or connect to the server that stores the rows"});
     return findings;
+}
+
+std::optional<CitusTable> read_citus_table(db::Database& database, const TableSpec& table) {
+    if (database.kind() != db::Kind::postgres ||
+        query::fetch(database, sql::select_citus_extension(), {}).rows() == 0)
+        return std::nullopt;
+    const auto found = query::fetch(database, sql::select_citus_distribution(table), {});
+    if (found.rows() == 0) return std::nullopt;
+    const auto column = as_text(found.at(0, 0)).value_or("");
+    return CitusTable{
+        .column = column,
+        .by_bucket = table.bucketed() && column == table.column(Role::bucket),
+        .single_copy = as_bool(found.at(0, 1)) == true,
+        .on_coordinator = as_bool(found.at(0, 2)) == true,
+        .shares_control_tables = as_bool(found.at(0, 3)) == true};
 }
 
 Topology read_topology(

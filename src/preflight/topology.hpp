@@ -14,10 +14,11 @@
 namespace rowq::detail::preflight {
 
 struct CitusTable {
-    std::string column = {};     // the distribution column; empty if there is none
-    bool by_bucket = false;      // that column is the described bucket column
-    bool single_copy = false;    // each hash shard is on one node
-    bool on_coordinator = false; // the connection leads to the coordinator
+    std::string column = {};            // the distribution column; empty if there is none
+    bool by_bucket = false;             // that column is the described bucket column
+    bool single_copy = false;           // each hash shard is on one node
+    bool on_coordinator = false;        // the connection leads to the coordinator
+    bool shares_control_tables = false; // with the data nodes
 };
 
 struct Topology {
@@ -27,6 +28,9 @@ struct Topology {
     std::optional<CitusTable> citus = {}; // set if Citus manages the job table
 };
 
+// Empty unless Citus manages the table. Throws database errors.
+[[nodiscard]] std::optional<CitusTable> read_citus_table(
+    db::Database& database, const TableSpec& table);
 // `dead_letter_table` may be empty. Throws database errors.
 [[nodiscard]] Topology read_topology(
     db::Database& database, const TableSpec& table, std::string_view dead_letter_table);

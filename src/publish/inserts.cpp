@@ -75,6 +75,7 @@ Inserts::Chunk Inserts::chunk(
         if (single_row == nullptr || per_job) {
             auto wanted = columns.shape();
             wanted.per_job = per_job;
+            wanted.buckets = buckets;
             if (!keyed.empty()) wanted.slot = keyed[next].slot ? sql::Slot::given : sql::Slot::last;
             if (wanted != shape) join();
             shape = std::move(wanted);

@@ -61,6 +61,7 @@ struct Inserts {
     std::optional<sql::Statement> id_step = t.dialect.id_step();
     sql::Statement id_format = t.statement(""); // for query::decode_id()
     std::uint64_t step = 1;
+    std::vector<Bucket> buckets = {}; // see sql::InsertShape::buckets
 };
 
 // What a feature outside the core writes in the transaction of one push.

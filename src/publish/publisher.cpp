@@ -8,6 +8,7 @@
 #include "notify/notifier.hpp"
 #include "preflight/config_checks.hpp"
 #include "publish/unique_push.hpp"
+#include "query/shard_map.hpp"
 
 #include <rowq/publisher.hpp>
 
@@ -88,6 +89,7 @@ struct PublisherCore::State {
     // commit.
     std::atomic<bool> returns_ids{false};
     InsertCache inserts = {};
+    std::unique_ptr<query::ShardMap> shards = {}; // used only while a push holds the database
     db::OwningProcess process = {};
 };
 
@@ -196,6 +198,9 @@ private:
     void open_session();
     [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
+    [[nodiscard]] std::ptrdiff_t jobs_with_keys() const;
+    void choose_node();
+    [[nodiscard]] bool try_nodes(const db::Database::Work& work);
     [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
     void report_pushed(const std::string& queue, std::size_t count) const;
@@ -206,6 +211,8 @@ private:
     // HandlerTransaction is the only implementation of TxState.
     db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
     Inserts inserts_;
+    bool is_remote_ =
+        false; // its jobs go to another Citus node than the one that it is connected to
     std::shared_ptr<PushEffects> effects_;
     std::map<std::string, std::size_t> queues_; // with the number of settings that name each
     std::shared_ptr<notify::Notifier>
@@ -246,6 +253,40 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
     }
 }
 
+// Counts settings, of which one may stand for all jobs.
+std::ptrdiff_t PublisherCore::Push::jobs_with_keys() const {
+    if (!state_.table.keyed()) return 0;
+    return std::ranges::count_if(inserts_.settings, [&](const Inserts::Settings& one) {
+        return one.options.partition_key ||
+               std::ranges::count(
+                   one.columns.shape().columns, state_.table.column(Role::partition_key)) > 0;
+    });
+}
+
+void PublisherCore::Push::choose_node() {
+    auto node = state_.shards->node_for_new_jobs();
+    inserts_.buckets = std::move(node.buckets);
+    is_remote_ = !node.is_local;
+}
+
+// Jobs without a key may go to any bucket, so they avoid a node that fails and a shard that is locked.
+// Returns false if nothing was written.
+bool PublisherCore::Push::try_nodes(const db::Database::Work& work) {
+    if (session_ || handler_ != nullptr || jobs_with_keys() > 0) return false;
+    constexpr int max_tries = 5;
+    const db::RunOptions options{.lock = std::chrono::milliseconds(250), .grows_pool = true};
+    for (int i = 0; i < max_tries; ++i) try {
+            query::ShardMap::run(
+                state_.shards.get(), inserts_.buckets.front(), options,
+                [&](const auto& limits) { return database_->transact(work, limits); });
+            return true;
+        } catch (const Error& error) {
+            if (error.outcome_unknown() || (!error.connection_lost() && !error.retryable())) throw;
+            choose_node();
+        }
+    return false;
+}
+
 void PublisherCore::Push::wake() const {
     if (effects_ && handler_ != nullptr)
         handler_->after_commit([effects = effects_] { effects->committed(); });
@@ -278,6 +319,7 @@ void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t co
 
 std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
     if (count == 0) return {};
+    if (state_.shards && jobs_with_keys() < std::ssize(inserts_.settings)) choose_node();
     // Encode the first chunk before the transaction begins. Usually it is the only one.
     std::size_t next = 0, streamed = 0;
     auto chunk = inserts_.chunk(next, count);
@@ -297,11 +339,14 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
             }
         }
     };
+    auto encoded_for = inserts_.buckets;
     bool retry = false;
     const auto work = [&](db::Transaction& transaction) {
         ids.clear();
         streamed = 0;
-        if (std::exchange(retry, true) && !single_chunk) chunk = inserts_.chunk(next = 0, count);
+        if ((std::exchange(retry, true) && !single_chunk) ||
+            std::exchange(encoded_for, inserts_.buckets) != inserts_.buckets)
+            chunk = inserts_.chunk(next = 0, count);
         while (next < count) {
             read_ids(transaction.run(std::exchange(chunk.calls, {})));
             if (effects_)
@@ -309,9 +354,9 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
             chunk = inserts_.chunk(next, count);
         }
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
-        // rows, and a sink may throw.
+        // rows, and a sink may throw. If another node hangs, it must be known not to have committed.
         const bool at_once =
-            !sink && !effects_ &&
+            !sink && !effects_ && !is_remote_ &&
             (inserts_.t.dialect.returns_rows() ? count == 1 : state_.returns_ids.load());
         read_ids(at_once ? transaction.finish(chunk.calls) : transaction.run(chunk.calls));
         state_.returns_ids = true;
@@ -321,7 +366,7 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
         return at_once ? db::Results() : transaction.finish({});
     };
     open_session();
-    transact(work, {.grows_pool = true});
+    if (!state_.shards || !try_nodes(work)) transact(work, {.grows_pool = true});
     wake();
     for (const auto& [queue, jobs] : queues_)
         report_pushed(queue, queues_.size() == 1 ? count : jobs);
@@ -409,6 +454,8 @@ PublisherCore::PublisherCore(
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker, table);
+    if (table.bucketed())
+        state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())

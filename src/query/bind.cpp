@@ -284,10 +284,12 @@ Position position_of(const sql::Statement& statement, const db::Result& result, 
     return position;
 }
 
-void require_two_phase_commit(const RunCall& run, const sql::TableSql& t, Bucket bucket) {
+void require_two_phase_commit(
+    const RunCall& run, const sql::TableSql& t, Bucket bucket, std::span<const Bucket> among) {
+    if (among.size() < 2) among = all_buckets;
     const auto position =
-        static_cast<std::size_t>(std::ranges::find(all_buckets, bucket) - all_buckets.begin());
-    const Bucket successor = all_buckets.at((position + 1) % all_buckets.size());
+        static_cast<std::size_t>(std::ranges::find(among, bucket) - among.begin());
+    const Bucket successor = among[(position + 1) % among.size()];
     const std::vector<Id> buckets{std::int64_t{bucket}, std::int64_t{successor}};
     const auto statement = sql::update_nothing_in_buckets(t);
     run(bind(statement, {.ids = t.dialect.list_of(buckets)}));

@@ -148,9 +148,11 @@ void append_claimed(
 // writes to them and to one shard commits on the data node first, so a crash can lose the rest. This
 // prevents that with an empty write to two shards. The table must have buckets.
 //
-// The write locks the shards of `bucket` and its successor against other writes to several shards.
-// Call this before locking a job's row, because bulk changes take their locks in that order.
-void require_two_phase_commit(const RunCall& run, const sql::TableSql& t, Bucket bucket);
+// The write locks the shards of `bucket` and its successor in `among` against other writes to several
+// shards. Call this before locking a job's row, because bulk changes take their locks in that order.
+void require_two_phase_commit(
+    const RunCall& run, const sql::TableSql& t, Bucket bucket,
+    std::span<const Bucket> among = all_buckets);
 
 // Builds what rowq writes to a job's failure columns.
 struct FailedAttempt {

@@ -11,13 +11,12 @@ namespace rowq::detail::sql {
 namespace {
 
 // Citus can evaluate a function call to find the shard of a new row, so this avoids an array.
-std::string nth_bucket(std::string_view position) {
-    return fmt::format(
-        "get_byte(decode('{:02x}', 'hex'), {})", fmt::join(all_buckets, ""), position);
+std::string nth_bucket(std::string_view position, std::span<const Bucket> buckets = all_buckets) {
+    return fmt::format("get_byte(decode('{:02x}', 'hex'), {})", fmt::join(buckets, ""), position);
 }
 
-std::string bucket_of_text(std::string_view text) {
-    return nth_bucket(fmt::format("hashtext({}) & {}", text, all_buckets.size() - 1));
+std::string position_of_text(std::string_view text) {
+    return fmt::format("hashtext({}) & {}", text, all_buckets.size() - 1);
 }
 
 // No row has this address. Unlike "false", the condition does not let Citus skip a shard.
@@ -35,10 +34,15 @@ TableSql for_one_bucket(TableSql t) {
 }
 
 // An insert into one shard needs no two-phase commit, and returns its ids in the order of its rows.
-std::string bucket_of_new_job(std::string_view key) {
-    const std::string_view time = "CAST(statement_timestamp() AS text)";
-    if (key.empty()) return bucket_of_text(time);
-    return bucket_of_text(fmt::format("COALESCE(CAST({} AS text), {})", key, time));
+std::string bucket_of_new_job(std::string_view key, std::span<const Bucket> buckets) {
+    if (buckets.empty()) buckets = all_buckets;
+    const auto any = fmt::format(
+        "mod(hashtext(CAST(statement_timestamp() AS text)) & 65535, {})", buckets.size());
+    if (key.empty()) return nth_bucket(any, buckets);
+    std::vector<Bucket> both(all_buckets.begin(), all_buckets.end());
+    for (const Bucket bucket : buckets) both.push_back(bucket);
+    const auto of_key = position_of_text(fmt::format("CAST({} AS text)", key));
+    return nth_bucket(fmt::format("COALESCE({}, {} + {})", of_key, all_buckets.size(), any), both);
 }
 
 std::string bucket_column_ddl(bool keyed) {
@@ -48,7 +52,7 @@ std::string bucket_column_ddl(bool keyed) {
         fmt::join(all_buckets, ","));
     if (keyed)
         text += "\n        CONSTRAINT bucket_of_partition_key CHECK (bucket = " +
-                bucket_of_text("partition_key") + ")";
+                nth_bucket(position_of_text("partition_key")) + ")";
     return text;
 }
 
@@ -62,17 +66,15 @@ bool is_bucket_column(const CatalogColumn* column) {
 Statement select_due_buckets(const TableSql& t) {
     const auto scan = ordered_scan(t);
     return t.statement(
-        "SELECT " + t.column(Role::bucket) + " FROM " + t.name +
+        "SELECT " + t.column(Role::bucket) + ", " + t.id + " FROM " + t.name +
             where({in_listed_buckets(t), scan.filter, is_claimable(t)}) + scan.order_by +
             " LIMIT " + Parameter::limit,
-        {Output::bucket});
+        {Output::bucket, Output::id});
 }
 
-// The order only leads the planner to the claim index.
-Sql select_due_in_any_bucket(const TableSql& t) {
-    const auto scan = ordered_scan(t);
-    return "SELECT 0 FROM " + t.name + where({scan.filter, is_due(t, DueTime::past_or_null, {})}) +
-           scan.order_by + " LIMIT 1";
+std::string select_nothing_in_bucket(const TableSql& t, Bucket bucket) {
+    return fmt::format(
+        "{} AND {} = {}", select_nothing_in_all_buckets(t), t.column(Role::bucket), bucket);
 }
 
 std::string select_nothing_in_all_buckets(const TableSql& t) {

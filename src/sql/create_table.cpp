@@ -37,7 +37,7 @@ std::string create_with_columns(
     else if (options.partition_key)
         add("partition_key " + types.name);
     if (options.unique_keys) std::ranges::for_each(unique_key_columns(dialect), add);
-    if (options.keep_done) add("processed_at " + types.time);
+    if (options.done_jobs) add("processed_at " + types.time);
     add("failed_at " + types.time);
     add("errors " + types.json);
     add("headers " + types.json + " NOT NULL DEFAULT " + types.empty_object);
@@ -68,7 +68,7 @@ std::vector<std::string> with_init_indexes(
 
 InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     if (catalog.columns.empty()) return options;
-    options.keep_done = catalog.find("processed_at") != nullptr;
+    options.done_jobs = catalog.find("processed_at") != nullptr;
     options.partition_key = catalog.find("partition_key") != nullptr;
     options.bucket = is_bucket_column(catalog.find("bucket"));
     options.distributed = options.distributed && options.bucket;
@@ -99,7 +99,7 @@ Description init_description(const InitOptions& options) {
         table = table.partition_key("partition_key", generated);
     if (options.unique_keys) table = table.unique_key("unique_key");
     if (options.bucket) table = table.bucket("bucket");
-    if (options.keep_done) table = table.processed_at("processed_at");
+    if (options.done_jobs) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (options.strategy == ClaimStrategy::advisory)
         table = table.lock_key(options.lock_key.empty() ? "{id}" : options.lock_key);
@@ -139,6 +139,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
     if (options.distributed) {
         statements.insert(statements.begin(), require_citus_ddl());
         statements.push_back(distribute_table_ddl(options.table));
+        statements.push_back(share_control_tables_ddl(options.table));
     }
     return statements;
 }

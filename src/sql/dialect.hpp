@@ -25,7 +25,7 @@ struct InitOptions {
     ClaimStrategy strategy = ClaimStrategy::lease;
     std::string lock_key = {};            // advisory strategy only; empty: the default
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
-    bool keep_done = false;               // add processed_at, so that finished jobs stay
+    bool done_jobs = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     Ordering order = Ordering::key_local;
     bool partition_key = false; // add that column, and the index for claims of one key

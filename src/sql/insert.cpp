@@ -54,12 +54,12 @@ std::optional<Parameter> written(
 // Refers to the partition key of the row `row`, which must be 0 if the rows share it.
 std::string inserted_bucket(
     const Dialect& dialect, const TableSpec& table, const std::vector<WrittenColumn>& values,
-    std::size_t row) {
+    std::size_t row, std::span<const Bucket> buckets) {
     for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
         if (values[i].name == table.column(Role::partition_key))
-            return bucket_of_new_job(dialect.placeholder(row * values.size() + i + 1));
+            return bucket_of_new_job(dialect.placeholder(row * values.size() + i + 1), buckets);
     }
-    return bucket_of_new_job("");
+    return bucket_of_new_job("", buckets);
 }
 
 } // namespace
@@ -95,7 +95,8 @@ Statement insert_jobs(
         for (const auto& column : values)
             list.emplace_back(column.value, column.time, shape.shares(column.value));
         if (table.bucketed())
-            list.emplace_back(inserted_bucket(dialect, table, values, shape.per_job ? row : 0));
+            list.emplace_back(
+                inserted_bucket(dialect, table, values, shape.per_job ? row : 0, shape.buckets));
         const Sql data(Parameter::data, false);
         if (shape.slot != Slot::none)
             list.insert(list.end(), {data, shape.slot == Slot::last ? last_slot(t) : data});

@@ -69,10 +69,13 @@ LimitSql::LimitSql(const ControlSql& control) {
         " IF(version = rowq_version, rowq_expires, expires_us), version = IF(version ="
         " rowq_version, {3}, version)",
         if_unchanged);
+    // Citus sends the statement to the coordinator as a whole only inside WITH.
     swap_usage = query(
+        control.pick("WITH rowq_swap AS (", "", "") +
         "INSERT INTO {usage} (table_name, queue, bucket, version, refilled_us, shares, expires_us)"
         " SELECT {table}, {1}, rowq_bucket, {3}, rowq_refilled, rowq_shares, rowq_expires FROM " +
-        listed + swap + (swap == if_unchanged ? listed + ")" : ""));
+        listed + swap + (swap == if_unchanged ? listed + ")" : "") +
+        control.pick(" RETURNING 1) TABLE rowq_swap", "", ""));
     prune_usage = query("DELETE FROM {usage} WHERE table_name = {table} AND expires_us < {now}");
 
     lock_holder = query(control.pick(

@@ -80,7 +80,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
         plan;
     StatementList list;
     list.add_all("claim", claim, sequences);
-    list.add_all("ack", settlement.ack, settlement.batching);
+    list.add_all("ack", settlement.ack, settlement.batching, settlement.ack_locked);
     list.add("retry", settlement.retry);
     list.add("retry_after", settlement.retry_after);
     list.add_all("release", settlement.release, settlement.release_later);

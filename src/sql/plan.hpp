@@ -185,13 +185,15 @@ struct SettlementPlan {
         Statement lock_rows; // returns the listed rows that are not locked elsewhere
     };
     std::variant<RowByRow, ByList> batching;
+    // For ordered batches under row locks: acks the listed ids. Absent if an ack needs more than the id.
+    std::optional<Statement> ack_locked;
 };
 
 struct InspectionPlan {
     Statement find_row; // selects a row by id and stamp, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
-    // On a table with buckets it checks only Parameter::queue, as position 0.
+    // On a table with buckets it always selects position 0.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
     // If the id column can hold undecodable values: selects the first few due rows that have one.

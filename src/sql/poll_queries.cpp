@@ -38,8 +38,9 @@ InspectionPlan inspection_plan(
                      ") OR EXISTS (SELECT 1 FROM " + running + ")";
     }
     return {
-        .find_row =
-            t.select(row_columns, t.name + where({t.id + " = " + Parameter::id, t.has_stamp()})),
+        .find_row = t.select(
+            row_columns,
+            t.name + where({t.in_bucket, t.id + " = " + Parameter::id, t.has_stamp()})),
         .due_queues = t.statement(due_queues, {Output::seen}),
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
         .dead_heads = select_dead_heads(t),

@@ -66,15 +66,18 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
               " VALUES ({table}, {1}, {2}, {3}, {4}, {now})");
     delete_request = query("DELETE FROM {requests} WHERE table_name = {table} AND id = {1}");
 
+    // Citus does not allow the time in DO UPDATE.
+    const auto requested = control.pick("excluded.requested_ms", "{now}", "{now}");
+    const auto heartbeat = control.pick("excluded.heartbeat_ms", "{now}", "{now}");
     upsert_record = query(
         "INSERT INTO {requests} (table_name, id, action, job_id, fingerprint, requested_ms)"
         " VALUES ({table}, {1}, {2}, {3}, {now}, {now})" +
         control.on_duplicate(
-            "table_name, id",
-            "action = {2}, job_id = {3}, requested_ms = {now},"
-            " fingerprint = CASE WHEN rowq_requests.fingerprint BETWEEN {now} AND " +
-                std::to_string(max_stored_milliseconds) +
-                " THEN rowq_requests.fingerprint + 1 ELSE {now} END"));
+            "table_name, id", "action = {2}, job_id = {3}, requested_ms = " + requested +
+                                  ", fingerprint = CASE WHEN rowq_requests.fingerprint BETWEEN " +
+                                  requested + " AND " + std::to_string(max_stored_milliseconds) +
+                                  " THEN rowq_requests.fingerprint + 1 ELSE " + requested +
+                                  " END"));
     delete_records = query("DELETE FROM {requests} WHERE table_name = {table} AND action = {1}");
     prune_records = query("DELETE FROM {requests} WHERE table_name = {table}"
                           " AND action LIKE 'ended %' AND requested_ms < {now} - {retention}");
@@ -82,7 +85,7 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     upsert_worker = query(
         "INSERT INTO {workers} (table_name, id, name, version, status, heartbeat_ms)"
         " VALUES ({table}, {1}, {2}, {3}, {4}, {now})" +
-        control.on_duplicate("table_name, id", "status = {4}, heartbeat_ms = {now}"));
+        control.on_duplicate("table_name, id", "status = {4}, heartbeat_ms = " + heartbeat));
     delete_worker = query("DELETE FROM {workers} WHERE table_name = {table} AND id = {1}");
     select_workers =
         query("SELECT id, name, version, status, heartbeat_ms, {now} - heartbeat_ms FROM {workers}"

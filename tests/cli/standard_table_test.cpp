@@ -73,7 +73,7 @@ TEST_P(StandardTable, has_the_variants_of_init) {
          {.name = "keyed",
           .claim = ClaimStrategy::advisory,
           .partition_key = true,
-          .keep_done = true},
+          .done_jobs = true},
          {"advisory", own_key("keyed")}}};
     auto owner = broker();
     for (const auto& [flags, options, registration] : variants) {
@@ -180,7 +180,7 @@ TEST_P(StandardTable, refuses_other_tables_and_settings) {
     database->session().run("CREATE TABLE other (id integer PRIMARY KEY)");
     EXPECT_EQ(code_of({.name = "other"}), ErrorCode::schema);
     EXPECT_FALSE(find_registration(owner, "other"));
-    EXPECT_EQ(code_of({.keep_done = true}), ErrorCode::schema);
+    EXPECT_EQ(code_of({.done_jobs = true}), ErrorCode::schema);
 }
 
 TEST_P(StandardTable, adds_no_index_to_a_table_that_it_refuses) {

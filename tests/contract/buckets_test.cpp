@@ -105,6 +105,37 @@ protected:
         return error ? error->what() : "started";
     }
 
+    // Jobs run in the buckets 8 and 1 when `fail` breaks bucket 1. That must not affect bucket 8.
+    void expect_isolation(
+        const std::string& url, const std::function<void()>& fail,
+        const std::function<void()>& mend) {
+        for (const char* bucket : {"8", "1"}) add(1, bucket);
+        const Id healthy = session().number("SELECT id FROM jobs WHERE bucket = 8");
+        Broker worker(url, BrokerOptions().observer(recorder).grace(0s));
+        std::atomic<int> running = 0;
+        std::atomic<bool> has_failed = false, has_expired = false;
+        const auto handle = [&](const std::string&, const Delivery& job) {
+            if (has_failed) return;
+            ++running;
+            EXPECT_TRUE(eventually([&] { return has_expired || job.maybe_lost(); }));
+            EXPECT_EQ(job.maybe_lost(), job.id() != healthy);
+            has_expired = true;
+        };
+        worker.subscribe(jobs(), "q", handle).workers(2).lease(4s).poll_interval(often);
+        worker.start();
+        ASSERT_TRUE(eventually([&] { return running == 2; }));
+        has_failed = true;
+        fail();
+        add(5, "8");
+        EXPECT_TRUE(eventually([&] { return count("bucket = 8") == 0; })) << recorder->troubles();
+        Publisher<std::string> publisher(worker, jobs(), "q");
+        for (int i = 0; i < 100; ++i) EXPECT_NO_THROW(publisher.push("job"));
+        EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Kind::ack) == 106; }))
+            << recorder->troubles();
+        mend();
+        EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
+    }
+
     std::shared_ptr<Recorder> recorder = std::make_shared<Recorder>();
 
 private:
@@ -122,6 +153,13 @@ protected:
         return session().rows(
             "SELECT DISTINCT nodename, nodeport FROM pg_dist_shard_placement JOIN pg_dist_shard"
             " USING (shardid) WHERE logicalrelid = CAST('jobs' AS regclass) ORDER BY 1, 2");
+    }
+    [[nodiscard]] std::string url_of_node(int bucket) {
+        return database().url() +
+               session().one(
+                   "SELECT format('&host=%s&port=%s', nodename, nodeport) FROM pg_dist_shard_placement"
+                   " WHERE shardid = get_shard_id_for_distribution_column('jobs', " +
+                   std::to_string(bucket) + ")");
     }
     // A direct session with the data node of `bucket`, whose open transaction has locked that shard.
     [[nodiscard]] std::unique_ptr<Session> lock_shard(int bucket) {
@@ -413,6 +451,115 @@ TEST_P(Buckets, schedules_enqueue_into_the_bucket_of_their_key) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(Buckets, one_that_cannot_be_written_holds_up_no_other) {
+    if (GetParam() == "citus") GTEST_SKIP() << "has no triggers; BucketsOnCitus locks a real shard";
+    session().run(
+        "CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN IF COALESCE(NEW.bucket, OLD.bucket) = 1"
+        " THEN PERFORM pg_advisory_xact_lock_shared(1); END IF; RETURN NULL; END$$;"
+        "CREATE TRIGGER wait AFTER INSERT OR UPDATE OR DELETE ON jobs FOR EACH ROW EXECUTE FUNCTION wait()");
+    expect_isolation(
+        database().url(),
+        [&] {
+            session().run("SELECT pg_advisory_lock(1)");
+            add(1, "1");
+        },
+        [&] { session().run("SELECT pg_advisory_unlock(1)"); });
+}
+
+TEST_P(BucketsOnCitus, a_locked_shard_holds_up_no_other) {
+    std::unique_ptr<Session> holder;
+    expect_isolation(
+        database().url(), [&] { holder = lock_shard(1); }, [&] { holder.reset(); });
+}
+
+TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_named) {
+    const auto user = session().one("SELECT current_schema");
+    session().run("CREATE ROLE " + user + " SUPERUSER LOGIN");
+    const auto url = database().url() + "&user=" + user;
+    const auto node = connect_to_postgres(url_of_node(1));
+    node->run("SET citus.enable_ddl_propagation = off");
+    const auto fail = [&] {
+        node->run("ALTER ROLE " + user + " NOLOGIN");
+        node->terminate("usename = " + literal(user));
+    };
+    expect_isolation(url, fail, [&] {
+        Broker broker(url);
+        const auto message = Admin(broker, jobs()).doctor().findings.at(0).message;
+        EXPECT_NE(message.find(node->one("SHOW port")), std::string::npos) << message;
+        node->run("ALTER ROLE " + user + " LOGIN");
+    });
+    session().run("DROP ROLE " + user);
+}
+
+TEST_P(BucketsOnCitus, a_busy_worker_prefers_its_node_and_takes_over_one_without_a_worker) {
+    Broker coordinator = broker();
+    migrate(coordinator, {.table = "jobs"});
+    add(1, "1");
+    Broker worker(url_of_node(8), BrokerOptions().observer(recorder));
+    Publisher<std::string> publisher(worker, jobs(), "q");
+    for (int i = 0; i < 50; ++i) publisher.push("local");
+    EXPECT_EQ(
+        session().number(
+            "SELECT count(DISTINCT nodeport) FROM run_command_on_placements('jobs',"
+            " $$SELECT count(*) FROM %s WHERE payload = 'local'$$) WHERE result <> '0'"),
+        1);
+    std::atomic<int> local_runs = 0;
+    const auto handle = [&](const std::string& payload) {
+        if (payload != "local") {
+            EXPECT_GT(local_runs, 10);
+            return;
+        }
+        ++local_runs;
+        publisher.push(payload); // so that its own node always has jobs
+    };
+    worker.subscribe(jobs(), "q", handle).max_in_flight(1);
+    worker.start();
+    EXPECT_TRUE(eventually([&] { return count("bucket = 1") == 0; }));
+    worker.stop();
+}
+
+TEST_P(BucketsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
+    Broker coordinator = broker();
+    migrate(coordinator, {.table = "jobs"});
+    const Admin admin(coordinator, jobs());
+    admin.pause("q");
+    admin.set_limit({.queue = "q", .concurrency = 1});
+    for (const char* bucket : {"8", "1"}) add(10, bucket);
+    std::atomic<int> running = 0, ticks = 0;
+    const auto handle = [&](const std::string& payload, const Delivery& job) {
+        EXPECT_EQ(++running, 1);
+        if (payload == "tick") ++ticks;
+        if (payload == "1") {
+            EXPECT_EQ(admin.cancel(job.id(), 0ms), CancelResult::requested);
+            EXPECT_TRUE(eventually([&] { return job.cancelled(); }));
+        }
+        --running;
+        return job.cancelled() ? retry() : ack();
+    };
+    std::vector<Broker> workers;
+    for (const int bucket : {8, 1}) {
+        auto& worker =
+            workers.emplace_back(url_of_node(bucket), BrokerOptions().observer(recorder));
+        migrate(worker, {.table = "jobs"});
+        worker.subscribe(jobs(), "q", handle).workers(3);
+        worker.schedule(jobs(), {.name = "tick", .every = 1s, .queue = "q", .payload = "tick"});
+        worker.start();
+    }
+    ASSERT_TRUE(eventually([&] { return admin.workers().size() == 2 && count() > 21; }))
+        << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(
+        session()
+            .rows("SELECT FROM jobs WHERE payload = 'tick' GROUP BY headers HAVING count(*) > 1")
+            .size(),
+        0U);
+    admin.resume("q");
+    EXPECT_TRUE(eventually(
+        [&] { return ticks > 1 && count("payload <> 'tick' AND failed_at IS NULL") == 0; }));
+    EXPECT_EQ(count("failed_at IS NOT NULL"), 2);
+    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+}
+
 TEST_P(BucketsOnCitus, one_queue_spreads_evenly_and_is_counted) {
     constexpr int total = 40'000;
     Broker broker = this->broker();
@@ -439,8 +586,7 @@ TEST_P(BucketsOnCitus, claims_and_settlements_are_one_task) {
     inputs.bucket = 8;
     inputs.ids = inputs.tokens = "{}";
     const std::set<std::string_view> on_all_shards{
-        "inspecting a row", "polling for due jobs", "finding unfinished jobs",
-        "finding buckets with due jobs"};
+        "polling for due jobs", "finding unfinished jobs", "finding buckets with due jobs"};
     for (const auto& [name, statement] : detail::sql::list_statements(queue.plan)) {
         if (on_all_shards.contains(name)) continue;
         const detail::db::Query explain("EXPLAIN " + statement->text());
@@ -539,9 +685,7 @@ TEST_P(BucketsOnCitus, a_locked_shard_is_reported_as_a_lock) {
     Broker broker = this->broker();
     const Admin admin(broker, jobs());
     const auto holder = lock_shard(136);
-    const auto error = error_of([&] { static_cast<void>(claiming.send({1})); });
-    ASSERT_TRUE(error);
-    EXPECT_EQ(error->cause(), ErrorCause::lock_not_available) << error->what();
+    EXPECT_TRUE(claiming.send({1}).rescan_at);
     EXPECT_EQ(admin.explain(id).reasons.at(0).code, "table_locked");
     EXPECT_EQ(admin.doctor().findings.at(0).code, "table_locked");
 }
@@ -599,7 +743,7 @@ TEST_P(BucketsOnCitus, other_layouts_are_refused) {
     const auto refused = [&](const std::string& name, const std::string& distribute) {
         session().run(
             "CREATE TABLE " + name +
-            " (id bigint NOT NULL, queue text, payload text, locked_until timestamptz); " +
+            " (id bigint PRIMARY KEY, queue text, payload text, locked_until timestamptz); " +
             distribute);
         return start_refusal(
             rowq::table(name).id("id").queue("queue").payload("payload").locked_until(

@@ -76,7 +76,7 @@ protected:
     Stored stored;
     std::set<std::string> ids;
     int rounds = 0;
-    rowq::Table<void> outbox = rowq::table("outbox");
+    rowq::Table<void> outbox = standard_table();
     std::optional<Broker> worker;
 };
 
@@ -137,7 +137,7 @@ TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
 TEST_P(Relaying, maps_columns_and_headers) {
     push(
         "a", {"1"},
-        {.priority = 7, .headers = R"({"n":[1],"s":"text","none":null})", .kind = "paid"});
+        {.kind = "paid", .priority = 7, .headers = R"({"n":[1],"s":"text","none":null})"});
     push("b", {"has no kind"});
     answer = [](const relay::Message& message) {
         EXPECT_EQ(message.topic, "q.paid.a-7!");

@@ -493,7 +493,7 @@ TEST_P(WorkflowsOnLeases, an_item_of_a_loop_never_takes_the_step_of_one_that_fai
 }
 
 TEST_P(WorkflowsOnLeases, a_done_row_that_is_made_pending_again_starts_afresh) {
-    use(create_standard_table(*console, {.name = "kept", .keep_done = true}));
+    use(create_standard_table(*console, {.name = "kept", .done_jobs = true}));
     work([](Text job, const Delivery& delivery) {
         return Workflow(delivery).step("s", [&] { return job; });
     });

@@ -92,7 +92,7 @@ struct Scenario {
             .order =
                 order >= Order::queue ? detail::queue_ordering(fifo_order) : Ordering::key_local,
             .partition_key = true,
-            .keep_done = keeps_done,
+            .done_jobs = keeps_done,
             .unique_keys = unique};
     }
 

@@ -1,5 +1,5 @@
 // The order in which buckets are visited, and what is refused on Citus.
-#include "admission/turn_order.hpp"
+#include "admission/bucket_claims.hpp"
 #include "preflight/config_checks.hpp"
 #include "preflight/topology.hpp"
 
@@ -18,7 +18,7 @@ using BucketList = std::vector<detail::Bucket>;
 
 TEST(BucketRotation, buckets_take_turns_until_they_run_out) {
     BucketRotation rotation;
-    rotation.add(BucketList{8, 1, 8, 31}, true, {});
+    rotation.add(BucketList{8, 1, 8, 31});
     BucketList visited;
     for (const bool has_more : {true, false, true, false, false}) {
         visited.push_back(rotation.next());
@@ -28,20 +28,34 @@ TEST(BucketRotation, buckets_take_turns_until_they_run_out) {
     EXPECT_TRUE(rotation.empty());
 }
 
-TEST(BucketRotation, other_buckets_are_searched_regularly) {
+TEST(BucketRotation, a_failing_bucket_is_set_aside_for_ever_longer) {
     BucketRotation rotation;
-    const BucketRotation::Time start{};
-    rotation.add(BucketList{8}, false, start);
-    EXPECT_TRUE(rotation.wants_search(start));
-    rotation.add({}, true, start);
-    EXPECT_FALSE(rotation.wants_search(start));
-    EXPECT_TRUE(rotation.wants_search(start + BucketRotation::search_interval));
-
-    const auto others = rotation.others({1});
-    EXPECT_EQ(others.size(), detail::all_buckets.size() - 2);
-    EXPECT_EQ(std::ranges::count(others, 8) + std::ranges::count(others, 1), 0);
+    const BucketRotation::Time start{}, later = start + std::chrono::milliseconds(600);
+    rotation.add(BucketList{8, 1});
+    rotation.fail_turn(start);
+    EXPECT_EQ(rotation.searchable({8, 1, 31}, start), BucketList{31});
+    EXPECT_EQ(rotation.searchable({8}, later), BucketList{8});
+    rotation.remove(BucketList{1});
+    rotation.add(BucketList{8});
+    rotation.fail_turn(start);
+    EXPECT_EQ(rotation.searchable({8}, later), BucketList{});
+    rotation.add(BucketList{8});
     rotation.finish_turn(false);
-    EXPECT_TRUE(rotation.wants_search(start));
+    EXPECT_EQ(rotation.failed(), BucketList{});
+}
+
+TEST(BucketTakeover, begins_when_the_first_job_stays_and_ends_by_itself) {
+    using detail::admission::Takeover;
+    Takeover takeover;
+    Takeover::Time now{};
+    for (const auto& first : std::vector<std::optional<Id>>{{}, {}, Id(1), Id(2)}) {
+        takeover.observe(first, now += Takeover::patience);
+        EXPECT_FALSE(takeover.is_active(now));
+    }
+    takeover.observe(Id(2), now += Takeover::patience);
+    EXPECT_TRUE(takeover.is_active(now));
+    takeover.observe(Id(3), now += Takeover::duration);
+    EXPECT_FALSE(takeover.is_active(now));
 }
 
 std::string bucket_refusals(

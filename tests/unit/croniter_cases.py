@@ -1,7 +1,7 @@
 """Prints 10,000 random cron expressions with their next time in UTC, for cron_test.cpp.
 
 Each line is "START NEXT VERDICT EXPRESSION", in seconds since 1970. NEXT is croniter's answer,
-unless a search of the calendar shows that to be wrong. docs/enqueue-jobs/schedules.md lists those cases.
+unless a search of the calendar shows that to be wrong.
 """
 import random
 from datetime import datetime, timedelta

@@ -1,6 +1,7 @@
 // Checks whether workers can start on the table, and whether their claims are efficient.
 #include "admin/doctor/examination.hpp"
 #include "query/bind.hpp"
+#include "query/shard_map.hpp"
 #include "sql/recommended_indexes.hpp"
 
 #include <algorithm>
@@ -52,6 +53,26 @@ std::int64_t rows_locked_by_workers(Examination& exam, const std::string& queue)
         exam.live().running, [&](const auto& entry) { return entry.second.job.queue == queue; });
 }
 
+bool data_nodes_answer(Examination& exam) {
+    if (!exam.described().table.bucketed()) return true;
+    query::ShardMap shards(exam.database(), exam.described().table);
+    bool all_answer = true;
+    for (const auto& node : shards.nodes()) {
+        const auto failure = shards.probe(node);
+        if (!failure) continue;
+        all_answer = false;
+        exam.add(
+            {"unreachable",
+             Severity::error,
+             fmt::format(
+                 "the data node {} does not answer, so the jobs in its {} buckets wait", node.name,
+                 node.buckets.size()),
+             {{"node", node.name}, {"error", reason_of(*failure)}},
+             "start the data node, or switch to its standby"});
+    }
+    return all_answer;
+}
+
 } // namespace
 
 void add_startup_findings(
@@ -71,7 +92,8 @@ void add_startup_findings(
     }
 }
 
-void check_table_lock(Examination& exam) try {
+void check_table_lock(Examination& exam) {
+    if (!data_nodes_answer(exam)) return exam.give_up_on_table("a data node is unreachable");
     const auto probe = exam.queries().table_lock(exam.described());
     if (waits_for_table_lock(exam)) {
         exam.give_up_on_table("the table is locked");
@@ -91,16 +113,6 @@ void check_table_lock(Examination& exam) try {
         named.facts = {{"holder", sql::literal(*writer)}};
         exam.add(named);
     }
-} catch (const Error& error) {
-    // The coordinator has just answered, and this is the first check that needs the data nodes.
-    if (!error.connection_lost() || !exam.described().table.bucketed()) throw;
-    exam.give_up_on_table("a data node is unreachable");
-    exam.add(
-        {"unreachable",
-         Severity::error,
-         "a data node does not answer, so no job can be claimed",
-         {{"error", reason_of(error)}},
-         "start the data node, or switch to its standby"});
 }
 
 void check_table(Examination& exam) try {

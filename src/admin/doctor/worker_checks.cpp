@@ -150,6 +150,8 @@ bool is_strict_by_key(const LiveState& live, const std::string& queue) {
 void check_control_tables(Examination& exam) {
     const std::string table = exam.described().table.name();
     control::Schema schema(exam.database(), table);
+    if (const auto citus = schema.citus_table(); citus && !citus->on_coordinator)
+        throw std::runtime_error("only the coordinator has all control tables");
     const auto is_missing = [&](const sql::Migration& step) {
         return schema.locate(step.table) == control::TableAccess::missing;
     };

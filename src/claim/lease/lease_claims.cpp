@@ -82,7 +82,7 @@ private:
 
     // Leaves out the subscription's own leases and the blocked groups.
     [[nodiscard]] Scope narrowed(Scope scope) {
-        scope.oldest_lease = leases_->oldest_expiry();
+        scope.oldest_lease = leases_->oldest_expiry(scope.bucket);
         if (group_cursor_)
             std::ranges::copy_if(
                 blocked_groups_.ids(), std::back_inserter(scope.excluded_groups),
@@ -154,8 +154,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Scope& scope, int suspect_threshold, 
             queue_.claim_plan<Plan>(scope.key).method);
         return db::Results();
     };
-    db::retry_on_conflict(
-        queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
+    queue_.transact(scope.bucket, claim_limits, work);
     mark_uncounted_attempts(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
@@ -461,10 +460,8 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
             ClaimCalls{query::bind(queue_.plan.sequences->lease.value(), inputs)});
     };
     try {
-        const auto leased = queue_.gate->run([&] {
-            return db::retry_on_conflict(
-                queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
-        });
+        const auto leased =
+            queue_.gate->run([&] { return queue_.transact(scope.bucket, claim_limits, work); });
         if (batch.rows.empty() || leased.front().affected == std::ssize(batch.rows))
             return batch.linked(to_jobs(std::move(batch.rows), false));
         release_unread(batch.rows);
@@ -629,8 +626,7 @@ bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
                         query::bind(retry, {.id = job.id, .token = token, .bucket = job.bucket})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::RunOptions limits{.lock = std::chrono::seconds(1)};
-    return !changed_nothing(db::retry_on_conflict(
-        queue_.database, [&] { return queue_.database.write(calls, limits); }));
+    return !changed_nothing(queue_.write(job.bucket, limits, calls));
 }
 
 } // namespace

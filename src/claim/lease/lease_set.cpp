@@ -119,9 +119,9 @@ void LeaseSet::remove(LeaseTable::Number number) noexcept {
     lease_table_.remove(number);
 }
 
-Timestamp LeaseSet::oldest_expiry() {
+Timestamp LeaseSet::oldest_expiry(Bucket bucket) {
     const std::lock_guard lock(mutex_);
-    return lease_table_.oldest_expiry();
+    return lease_table_.oldest_expiry(bucket);
 }
 
 bool LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
@@ -236,8 +236,23 @@ void LeaseSet::renew() {
         guard_if_needed();
         return schedule_tasks();
     }
-    const auto round = lease_table_.begin_round(now);
+    std::map<Bucket, Round> parts; // a table without buckets has only bucket 0
+    for (auto& renewal : lease_table_.begin_round(now))
+        parts[renewal.bucket].push_back(std::move(renewal));
     unanswered_since_ = std::min(unanswered_since_, now);
+    Report report;
+    for (const auto& [bucket, part] : parts) renew_bucket(lock, part, report);
+    if (report.answered) unanswered_since_ = Timestamp::max();
+    lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
+    schedule_tasks();
+    guard_if_needed();
+    lock.unlock();
+    if (report.renewed > 0 || !report.lost.empty() || report.error)
+        call_back([this, report] { announce(report); });
+}
+
+// Each bucket has its own transaction, so that a shard that fails ends no lease of another.
+void LeaseSet::renew_bucket(Lock& lock, const Round& round, Report& report) {
     Timestamp expiry;
     std::map<Id, Timestamp> tokens;
     std::optional<Error> error;
@@ -252,11 +267,10 @@ void LeaseSet::renew() {
     }
     lock.lock();
     if (error)
-        failed(lock, round, *error, expiry);
+        failed(round, *error, expiry, report);
     else
-        apply_results(lock, round, tokens);
-    lock.lock();
-    guard_if_needed();
+        apply_results(round, tokens, report);
+    round_ended_.notify_all();
 }
 
 // Follows each renewal, and repeats as long as any guard is held or needed.
@@ -289,7 +303,7 @@ Inputs LeaseSet::inputs_of(const Round& round) const {
     return inputs;
 }
 
-// Executes a renewal and returns the current token of each row that is still ours. The timeout is a
+// Renews leases of one bucket and returns the token of each row that is still ours. The timeout is a
 // quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
 std::map<Id, Timestamp> LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
@@ -309,8 +323,7 @@ std::map<Id, Timestamp> LeaseSet::send(
     // extend() runs during a settlement, so the short renewal response timeout does not apply.
     const auto timeouts =
         extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout} : limits();
-    db::retry_on_conflict(
-        queue_.database, [&] { return queue_.database.transact(work, timeouts); });
+    if (!round.empty()) queue_.transact(round.front().bucket, timeouts, work);
     return tokens;
 }
 
@@ -320,23 +333,15 @@ db::RunOptions LeaseSet::limits() const {
         .lock = renewal_lock_timeout};
 }
 
-// Sends one statement per bucket. A table without buckets has only bucket 0.
 db::Results LeaseSet::renew_returning(
     const Round& round, db::Transaction& transaction, Timestamp expiry,
     std::map<Id, Timestamp>& tokens) const {
     const auto& update = std::get<sql::LeasePlan::RenewReturning>(renewal_plan(queue_)).update;
-    std::map<Bucket, Round> by_bucket;
-    for (const auto& renewal : round) by_bucket[renewal.bucket].push_back(renewal);
-    std::vector<db::Call> calls;
-    for (const auto& [bucket, renewals] : by_bucket) {
-        auto inputs = inputs_of(renewals);
-        inputs.expiry = expiry;
-        inputs.bucket = bucket;
-        calls.push_back(query::bind(update, inputs));
-    }
-    auto results = transaction.finish(calls);
-    tokens.clear(); // discard the results of a rolled-back try
-    for (auto& result : results) tokens.merge(read_tokens(update, result));
+    auto inputs = inputs_of(round);
+    inputs.expiry = expiry;
+    inputs.bucket = round.front().bucket;
+    auto results = transaction.finish(std::array{query::bind(update, inputs)});
+    tokens = read_tokens(update, results.front());
     return results;
 }
 
@@ -458,54 +463,40 @@ std::map<Id, Timestamp> LeaseSet::read_tokens(const sql::Statement& statement, d
 // Applies the results of a round. A row that still has its old token was skipped because another
 // session had locked it.
 void LeaseSet::apply_results(
-    Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
-    std::vector<LeaseTable::Holder> lost;
-    std::size_t renewed = 0;
+    const Round& round, const std::map<Id, Timestamp>& tokens, Report& report) {
     for (const auto& [number, id, token, bucket] : round) {
         const auto found = tokens.find(id);
         if (found == tokens.end()) {
-            if (auto holder = lease_table_.lost(number)) lost.push_back(std::move(*holder));
+            if (auto holder = lease_table_.lost(number))
+                report.lost.emplace_back(std::move(*holder)).signal->lost = true;
         } else if (found->second == token) {
             lease_table_.blocked(number);
         } else {
             lease_table_.renewed(number, found->second);
-            ++renewed;
+            ++report.renewed;
         }
     }
-    unanswered_since_ = Timestamp::max();
-    end_round();
-    lock.unlock();
-    for (const auto& one : lost) one.signal->lost = true;
-    if (renewed == 0 && lost.empty()) return;
-    call_back([this, renewed, lost] {
-        for (const auto& [id, signal] : lost) {
-            signal->raise_lost();
-            callbacks_.lost(id);
-        }
-        if (renewed > 0) callbacks_.renewed(renewed);
-    });
 }
 
-void LeaseSet::failed(Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
+void LeaseSet::failed(const Round& round, const Error& error, Timestamp expiry, Report& report) {
     const auto unconfirmed = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
     for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
-    if (!error.connection_lost() && error.code() != ErrorCode::connect &&
-        error.cause() != ErrorCause::read_only)
-        unanswered_since_ = Timestamp::max();
-    end_round();
-    lock.unlock();
-    if (error.cause() == ErrorCause::lock_not_available || error.cause() == ErrorCause::conflict)
-        return; // not reported unless a lease expires as a result
-    call_back([this, error] {
-        callbacks_.error(queue_.located(
-            Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
-    });
+    if (error.connection_lost() || error.code() == ErrorCode::connect ||
+        error.cause() == ErrorCause::read_only)
+        report.answered = false;
+    // These are not reported unless a lease expires as a result.
+    if (error.cause() != ErrorCause::lock_not_available && error.cause() != ErrorCause::conflict)
+        report.error =
+            Error(error.code(), "renewing leases failed: " + error.text(), error.details());
 }
 
-void LeaseSet::end_round() {
-    lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
-    schedule_tasks();
-    round_ended_.notify_all();
+void LeaseSet::announce(const Report& report) const {
+    for (const auto& [id, signal] : report.lost) {
+        signal->raise_lost();
+        callbacks_.lost(id);
+    }
+    if (report.renewed > 0) callbacks_.renewed(report.renewed);
+    if (report.error) callbacks_.error(queue_.located(*report.error));
 }
 
 } // namespace rowq::detail::claim

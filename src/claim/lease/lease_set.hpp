@@ -61,7 +61,7 @@ public:
         const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket = 0);
     void remove(LeaseTable::Number number) noexcept;
     [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
-    [[nodiscard]] Timestamp oldest_expiry(); // see Scope::oldest_lease
+    [[nodiscard]] Timestamp oldest_expiry(Bucket bucket); // see Scope::oldest_lease
 
     // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
     [[nodiscard]] LeaseTable::Tokens begin_settling(LeaseTable::Number number);
@@ -69,8 +69,8 @@ public:
     // Resumes renewal of a lease whose settlement will be retried.
     void resume(LeaseTable::Number number);
 
-    // Renews leases whose jobs are being settled, for the lease length plus `extra`, on the
-    // calling thread. Skips rows that are locked or no longer ours. Throws Error.
+    // Renews leases of one bucket whose jobs are being settled, for their length plus `extra`, on
+    // the calling thread. Skips rows that are locked or no longer ours. Throws Error.
     void extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
 
     // Stops all renewals permanently.
@@ -80,6 +80,13 @@ private:
     using Lock = std::unique_lock<std::mutex>;
     using Round = std::vector<LeaseTable::Renewal>;
 
+    // What one round has found.
+    struct Report {
+        std::size_t renewed = 0;
+        std::vector<LeaseTable::Holder> lost;
+        std::optional<Error> error;
+        bool answered = true; // for every bucket
+    };
     // A service that is due at a time of the queue's clock. The mutex guards `due`.
     struct Task {
         Timestamp due;
@@ -111,9 +118,10 @@ private:
         const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
     [[nodiscard]] static std::map<Id, Timestamp> read_tokens(
         const sql::Statement& statement, db::Result& result);
-    void apply_results(Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens);
-    void failed(Lock& lock, const Round& round, const Error& error, Timestamp expiry);
-    void end_round();
+    void renew_bucket(Lock& lock, const Round& round, Report& report);
+    void apply_results(const Round& round, const std::map<Id, Timestamp>& tokens, Report& report);
+    void failed(const Round& round, const Error& error, Timestamp expiry, Report& report);
+    void announce(const Report& report) const;
 
     const Queue& queue_;
     const ClaimCallbacks callbacks_;

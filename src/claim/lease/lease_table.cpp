@@ -30,7 +30,8 @@ void LeaseTable::unindex(const Lease& lease) {
 }
 
 void LeaseTable::unindex_settling(const Lease& lease) {
-    if (--settling_expiries_[lease.token] == 0) settling_expiries_.erase(lease.token);
+    if (--settling_expiries_[{lease.bucket, lease.token}] == 0)
+        settling_expiries_.erase({lease.bucket, lease.token});
 }
 
 std::optional<LeaseTable::Holder> LeaseTable::supersede(const Id& id) {
@@ -175,21 +176,23 @@ bool LeaseTable::begin_settling(Number number) {
     auto& lease = found->second;
     if (lease.state == State::renewing) return false;
     if (lease.state != State::held) return true;
-    ++settling_expiries_[lease.token];
+    ++settling_expiries_[{lease.bucket, lease.token}];
     unindex(lease);
     lease.state = State::settling;
     return true;
 }
 
-Timestamp LeaseTable::oldest_expiry() const noexcept {
-    const auto is_guarded = [&](Number number) {
+Timestamp LeaseTable::oldest_expiry(Bucket bucket) const noexcept {
+    const auto is_ignored = [&](Number number) {
         const auto blocked = blocked_.find(number);
-        return blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{};
+        return leases_.at(number).bucket != bucket ||
+               (blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{});
     };
-    const auto settling =
-        settling_expiries_.empty() ? Timestamp::max() : settling_expiries_.begin()->first;
+    const auto first = settling_expiries_.lower_bound({bucket, Timestamp::min()});
+    const bool settles = first != settling_expiries_.end() && first->first.first == bucket;
+    const auto settling = settles ? first->first.second : Timestamp::max();
     for (const auto& [expiry, numbers] : by_expiry_) {
-        if (!std::ranges::all_of(numbers, is_guarded)) return std::min(expiry, settling);
+        if (!std::ranges::all_of(numbers, is_ignored)) return std::min(expiry, settling);
     }
     return settling;
 }
@@ -210,7 +213,7 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
     if (certain) {
         if (token != lease.token) blocked_.erase(number);
         unindex_settling(lease);
-        ++settling_expiries_[token];
+        ++settling_expiries_[{lease.bucket, token}];
         lease.token = token;
         lease.unconfirmed.clear();
     } else if (std::ranges::find(lease.unconfirmed, token) == lease.unconfirmed.end()) {

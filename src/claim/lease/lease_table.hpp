@@ -110,9 +110,9 @@ public:
     // The tokens that the lease's row may hold, starting with the last confirmed one.
     [[nodiscard]] Tokens tokens(Number number) const;
 
-    // The earliest expiry of any held, renewing or settling lease; max() if there is none. Guarded
+    // The earliest expiry of a held, renewing or settling lease in the bucket, or else max(). Guarded
     // leases do not count, because claims leave their jobs alone anyway.
-    [[nodiscard]] Timestamp oldest_expiry() const noexcept;
+    [[nodiscard]] Timestamp oldest_expiry(Bucket bucket = 0) const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }
 
@@ -141,9 +141,10 @@ private:
     std::chrono::microseconds length_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
-    std::pmr::unordered_map<Id, Number> newest_;              // the latest lease of each row
-    std::map<Timestamp, std::vector<Number>> by_expiry_;      // held and renewing leases by expiry
-    std::pmr::map<Timestamp, std::size_t> settling_expiries_; // number of settling leases per token
+    std::pmr::unordered_map<Id, Number> newest_;         // the latest lease of each row
+    std::map<Timestamp, std::vector<Number>> by_expiry_; // held and renewing leases by expiry
+    // The number of settling leases per token.
+    std::pmr::map<std::pair<Bucket, Timestamp>, std::size_t> settling_expiries_;
     std::map<Number, Blocked> blocked_;
     Timestamp reported_until_ = Timestamp::min();
     Timestamp not_before_ = Timestamp::min(); // earliest start of the next round

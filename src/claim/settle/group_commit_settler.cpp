@@ -67,7 +67,6 @@ void SettlementBatch::add(
         return;
     }
     auto found = std::find_if(acks_.begin(), acks_.end(), [&](const Acks& acks) {
-        if (acks.bucket != content.bucket) return false;
         return acks.queue == &queue ||
                std::ranges::equal(
                    acks.steps, by_list->ack, {}, &sql::Statement::query, &sql::Statement::query);
@@ -254,23 +253,26 @@ Settler::Items Settler::take_due(Lane& lane, Lock&) {
 
 // Postpones outcomes whose table is known to be locked and tries the rest in one transaction. If
 // that fails, settles each subscription separately, so that none waits for locks on another's rows.
-// Outcomes that were blocked before run alone, so that they cannot fail a batch again.
+// Outcomes that were blocked before run alone, so that they cannot fail a batch again. No
+// transaction spans two buckets, because one of their shards may fail.
 void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
         return item.source->abandoned_ || !item.source->queue_.gate->closed();
     });
     postpone({closed, due.end()}, round);
     due = {due.begin(), closed};
-    const auto kind = [](const Item& item) { return std::pair(item.alone, item.source); };
+    const auto kind = [](const Item& item) {
+        return std::tuple(item.alone, item.source, item.held->content.bucket);
+    };
     if (!std::ranges::is_sorted(due, {}, kind)) std::ranges::stable_sort(due, {}, kind);
     const auto batchable = static_cast<std::size_t>(
         std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
     const bool several = batchable > 0 && due[0].source != due[batchable - 1].source;
-    const bool same_isolation = std::ranges::all_of(due.first(batchable), [&](const Item& item) {
-        return item.source->queue_.table.isolation() == due[0].source->queue_.table.isolation();
+    const bool can_share = std::ranges::all_of(due.first(batchable), [&](const Item& item) {
+        const auto& queue = item.source->queue_;
+        return !queue.shards && queue.table.isolation() == due[0].source->queue_.table.isolation();
     });
-    if (several && same_isolation && !commit(due.first(batchable), round))
-        due = due.subspan(batchable);
+    if (several && can_share && !commit(due.first(batchable), round)) due = due.subspan(batchable);
     while (!due.empty()) {
         const auto end = std::find_if(
             due.begin(), due.end(), [&](const Item& item) { return kind(item) != kind(due[0]); });
@@ -287,7 +289,7 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
 // bad row takes a logarithmic number of commits.
 void Settler::settle(std::span<Item> items, Round& round) {
     if (items.size() == 1) return settle_alone(items[0], round);
-    if (out_of_lock_waits(*items[0].source, round)) return postpone(items, round);
+    if (out_of_lock_waits(items[0], round)) return postpone(items, round);
     const auto failure = commit(items, round);
     if (!failure) return;
     if (failure->cause() == ErrorCause::lock_not_available) {
@@ -331,7 +333,7 @@ std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     } catch (...) {
         auto error = current_error();
         const bool locked = error.cause() == ErrorCause::lock_not_available;
-        if (locked) ++round.lock_timeouts[items[0].source->queue_.table.name()].rows;
+        if (locked) ++round.lock_timeouts_of(items[0]).rows;
         if (!is_unreachable(error) || locked) {
             for (auto& item : items) {
                 if (item.source->leases_ != nullptr) item.source->leases_->resume(item.lease);
@@ -373,7 +375,7 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
             return changed;
         });
     return batch.changed(
-        db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
+        items[0].source->queue_.write(items[0].held->content.bucket, limits, calls));
 }
 
 // Tries each possible lease token. Returns true if one matched and the row was settled.
@@ -387,8 +389,7 @@ bool Settler::commit_alone(const Item& item) {
         const auto calls =
             is_custom ? SettlementCalls() : settlement_calls(queue, job, item.settlement, token);
         if (!is_custom && item.settlement.effects.empty())
-            return !changed_nothing(
-                db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
+            return !changed_nothing(queue.write(job.bucket, limits, calls));
         const auto change = [&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
             return std::vector{
@@ -402,17 +403,12 @@ bool Settler::commit_alone(const Item& item) {
 std::vector<bool> Settler::commit_with_effects(
     std::span<const Item> items, const db::RunOptions& limits,
     const std::function<std::vector<bool>(db::Transaction&)>& change) {
-    const auto spread = std::ranges::find_if(items, [](const Item& one) {
-        return !one.settlement.effects.empty() && one.source->queue_.table.bucketed();
-    });
+    const auto& queue = items[0].source->queue_;
+    const Bucket bucket = items[0].held->content.bucket;
     std::vector<bool> changed;
     const auto work = [&](db::Transaction& transaction) {
-        if (spread != items.end()) {
-            const auto& queue = spread->source->queue_;
-            query::require_two_phase_commit(
-                query::run_in(transaction), {queue.dialect, queue.table},
-                spread->held->content.bucket);
-        }
+        if (queue.shards)
+            queue.shards->require_two_phase_commit(query::run_in(transaction), bucket);
         changed = change(transaction);
         std::vector<db::Call> calls;
         for (std::size_t i = 0; i < items.size(); ++i) {
@@ -420,12 +416,12 @@ std::vector<bool> Settler::commit_with_effects(
         }
         return transaction.finish(calls);
     };
-    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits); });
+    queue.transact(bucket, limits, work);
     return changed;
 }
 
 void Settler::settle_alone(Item& item, Round& round) {
-    if (out_of_lock_waits(*item.source, round)) return postpone({&item, 1}, round);
+    if (out_of_lock_waits(item, round)) return postpone({&item, 1}, round);
     const auto& queue = item.source->queue_;
     if (const auto& sequence = item.held->sequence; acks_in_order(item)) {
         const std::size_t turn = sequence->acked;
@@ -440,14 +436,14 @@ void Settler::settle_alone(Item& item, Round& round) {
         prepare_leases({&item, 1});
         if (commit_alone(item)) return report_result(item, nullptr);
     } catch (const Error& error) {
-        if (error.cause() == ErrorCause::lock_not_available)
-            ++round.lock_timeouts[queue.table.name()].rows;
+        if (error.cause() == ErrorCause::lock_not_available) ++round.lock_timeouts_of(item).rows;
         return retry_or_fail(item, error, round);
     } catch (...) {
         return report_result(item, std::current_exception());
     }
     try {
-        auto found = database_.read(find_row_calls(queue, item.held->content));
+        auto found =
+            queue.read(item.held->content.bucket, {}, find_row_calls(queue, item.held->content));
         report_result(item, resolve_unchanged(item, std::move(found)));
     } catch (const Error& error) {
         auto details = error.details();
@@ -526,7 +522,7 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
 }
 
 // Postpones the items whose rows are still locked, since waiting for each would delay all others,
-// and returns the rest. All items belong to one subscription. `locked` is the lock error of the
+// and returns the rest. All items are of one subscription and bucket. `locked` is the lock error of the
 // batch; if it is null, each item's own is used.
 std::span<Settler::Item> Settler::postpone_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
@@ -541,7 +537,7 @@ std::span<Settler::Item> Settler::postpone_locked(
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::lock_not_available)
             return items; // the next commit handles the error if it persists
-        round.lock_timeouts[source.queue_.table.name()].table = true;
+        round.lock_timeouts_of(items[0]).table = true;
         postpone(items, round);
         return {};
     }
@@ -561,17 +557,15 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].source->queue_;
     const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
-    std::map<Bucket, std::vector<Id>> by_bucket;
-    for (const auto& item : items)
-        by_bucket[item.held->content.bucket].push_back(item.held->content.id);
-    std::vector<db::Call> calls;
-    for (const auto& [bucket, listed] : by_bucket)
-        calls.push_back(
-            query::bind(lock_rows, {.ids = queue.dialect.list_of(listed), .bucket = bucket}));
+    const Bucket bucket = items[0].held->content.bucket;
+    std::vector<Id> ids;
+    for (const auto& item : items) ids.push_back(item.held->content.id);
+    const std::array calls{
+        query::bind(lock_rows, {.ids = queue.dialect.list_of(ids), .bucket = bucket})};
     auto limits = queue.limits();
     limits.lock = settlement_lock_timeout;
     std::set<Id> free;
-    for (auto& found : database_.write(calls, limits)) {
+    for (auto& found : queue.write(bucket, limits, calls)) {
         for (std::size_t i = 0; i < found.rows(); ++i)
             free.insert(read_claimed(lock_rows, found, i).content.id);
     }
@@ -584,17 +578,21 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
             std::ranges::move(find_row_calls(queue, job), std::back_inserter(lookups));
     }
     if (lookups.empty()) return locked;
-    const auto found_rows = database_.read(lookups);
+    const auto found_rows = queue.read(bucket, {}, lookups);
     auto lookup = found_rows.begin();
     for (std::size_t i = 0; i < items.size(); ++i)
         if (locked[i]) locked[i] = (lookup++)->rows() > 0;
     return locked;
 }
 
-bool Settler::out_of_lock_waits(const SettleQueue& source, const Round& round) {
-    const auto found = round.lock_timeouts.find(source.queue_.table.name());
-    return found != round.lock_timeouts.end() && !source.abandoned_ &&
-           (found->second.table || found->second.rows > max_lock_timeouts);
+Settler::LockTimeouts& Settler::Round::lock_timeouts_of(const Item& item) {
+    return lock_timeouts[{item.source->queue_.table.name(), item.held->content.bucket}];
+}
+
+bool Settler::out_of_lock_waits(const Item& item, Round& round) {
+    if (round.lock_timeouts.empty() || item.source->abandoned_) return false;
+    const auto& timeouts = round.lock_timeouts_of(item);
+    return timeouts.table || timeouts.rows > max_lock_timeouts;
 }
 
 void Settler::postpone(std::span<Item> items, Round& round) {

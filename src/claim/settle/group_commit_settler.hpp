@@ -172,7 +172,9 @@ private:
     struct Round {
         Lane& lane;
         Items retries = {};
-        std::map<std::string_view, LockTimeouts> lock_timeouts = {};
+        std::map<std::pair<std::string_view, Bucket>, LockTimeouts> lock_timeouts = {};
+
+        [[nodiscard]] LockTimeouts& lock_timeouts_of(const Item& item);
     };
     void settle_due(std::span<Item> due, Round& round);
     void settle(std::span<Item> items, Round& round);
@@ -184,7 +186,7 @@ private:
     [[nodiscard]] std::span<Item> postpone_locked(
         std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round);
     [[nodiscard]] std::vector<bool> are_locked(std::span<const Item> items) const;
-    [[nodiscard]] static bool out_of_lock_waits(const SettleQueue& source, const Round& round);
+    [[nodiscard]] static bool out_of_lock_waits(const Item& item, Round& round);
     static void postpone(std::span<Item> items, Round& round);
     static void retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round);
     [[nodiscard]] static bool expired_while_blocked(const Item& item);

@@ -98,7 +98,9 @@ bool changed_nothing(const db::Results& results) noexcept {
 }
 
 std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
-    return {query::bind(queue.plan.inspection.find_row, {.id = job.id, .stamp = job.stamp})};
+    Inputs inputs{.id = job.id, .stamp = job.stamp};
+    inputs.bucket = job.bucket;
+    return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
 
 Error unchanged_error(

@@ -202,7 +202,7 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     const bool suspended = suspend_server_timeouts(sent);
     statements_.send_deallocations(sent.pipeline);
-    if (limits_locks) send_begin(sent.pipeline, {.lock = frame.limits.lock});
+    if (limits_locks) send_begin(sent.pipeline, {.lock = frame.limits.lock, .stays_local = true});
     const std::size_t first = sent.pipeline.steps();
     statements_.send_prepares(sent.pipeline);
     if (limits_locks) sent.pipeline.execute("COMMIT");
@@ -285,7 +285,8 @@ void PostgresConnection::send_begin(PgPipeline& pipeline, const RunOptions& limi
     };
     if (shared_.pools_transactions()) apply(transaction_settings());
     if (lock_timeout <= 0) return;
-    if (shared_.has_citus) std::ranges::for_each(data_node_settings(), apply);
+    if (shared_.has_citus && !limits.stays_local)
+        std::ranges::for_each(data_node_settings(), apply);
     apply(fmt::format("SET LOCAL lock_timeout = {}", lock_timeout));
 }
 

@@ -1,5 +1,7 @@
 #include "sql/postgres/citus.hpp"
 
+#include "sql/control_tables.hpp"
+#include "sql/schedules.hpp"
 #include "sql/text.hpp"
 #include "table/buckets.hpp"
 
@@ -16,6 +18,18 @@ std::string citus_relation(std::string_view table) {
     return "to_regclass(" + literal(postgres_dialect().quote_table(table)) + ")";
 }
 
+// Selects the control tables beside the job table that every node needs, and that are IN or NOT IN
+// Citus's metadata. The others are joined with ordinary job tables, and serve no table with buckets.
+std::string shared_tables(std::string_view table, std::string_view is_managed) {
+    const std::array<std::string_view, 10> names{
+        migrations_table, registrations_table, pauses_table, requests_table,  workers_table,
+        counters_table,   limit_usage_table,   limits_table, schedules_table, run_stats_table};
+    return fmt::format(
+        "SELECT oid FROM pg_class WHERE relname IN ('{}') AND relnamespace = (SELECT relnamespace"
+        " FROM pg_class WHERE oid = {}) AND oid {} (SELECT logicalrelid FROM pg_dist_partition)",
+        fmt::join(names, "', '"), citus_relation(table), is_managed);
+}
+
 } // namespace
 
 Statement select_citus_extension() { return Statement(std::string(has_citus_extension)); }
@@ -23,9 +37,35 @@ Statement select_citus_extension() { return Statement(std::string(has_citus_exte
 Statement select_citus_distribution(const TableSpec& table) {
     return Statement(
         "SELECT column_to_column_name(logicalrelid, partkey), partmethod = 'h' AND repmodel = 's',"
-        " (SELECT groupid = 0 FROM pg_dist_local_group) FROM pg_dist_partition"
+        " (SELECT groupid = 0 FROM pg_dist_local_group), EXISTS (" +
+        shared_tables(table.name(), "IN") +
+        ") FROM pg_dist_partition"
         " WHERE logicalrelid = " +
         citus_relation(table.name()));
+}
+
+Statement select_bucket_placements(const TableSpec& table) {
+    return Statement(fmt::format(
+        "SELECT nodename || ':' || nodeport, groupid = (SELECT groupid FROM pg_dist_local_group), bucket"
+        " FROM pg_dist_shard JOIN pg_dist_placement USING (shardid) JOIN pg_dist_node USING (groupid),"
+        " unnest(ARRAY[{}]) AS bucket WHERE logicalrelid = {} AND noderole = 'primary' AND"
+        " hashint4(bucket) BETWEEN CAST(shardminvalue AS integer) AND CAST(shardmaxvalue AS integer)"
+        " ORDER BY 2 DESC, 1, 3",
+        fmt::join(all_buckets, ","), citus_relation(table.name())));
+}
+
+// Unlike reference tables, managed local tables can be written while a data node is down.
+std::string share_control_tables_ddl(std::string_view table) {
+    return fmt::format(
+        "DO $rowq$\n"
+        "BEGIN\n"
+        "    PERFORM pg_advisory_xact_lock(hashtextextended('rowq init', 0));\n"
+        "    IF EXISTS (SELECT 1 FROM pg_dist_node WHERE groupid = 0) THEN\n"
+        "        PERFORM citus_add_local_table_to_metadata(one) FROM unnest(ARRAY({})) AS one;\n"
+        "    END IF;\n"
+        "END\n"
+        "$rowq$",
+        shared_tables(table, "NOT IN"));
 }
 
 std::string require_citus_ddl() {

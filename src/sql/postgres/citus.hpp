@@ -12,8 +12,15 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_citus_extension();
 
 // Needs the extension. Returns a row if Citus manages the table: its distribution column or NULL,
-// whether each of its hash shards is on one node, and whether the server is the coordinator.
+// whether each of its hash shards is on one node, whether the server is the coordinator, and whether
+// the control tables are shared.
 [[nodiscard]] Statement select_citus_distribution(const TableSpec& table);
+
+// Needs the extension. Selects each bucket as its node's name, whether that is this server, and its
+// number. Sorted by node, starting with this server. Empty unless the table is distributed.
+[[nodiscard]] Statement select_bucket_placements(const TableSpec& table);
+// Lets every node use the coordinator's control tables, if the nodes know its address. Idempotent.
+[[nodiscard]] std::string share_control_tables_ddl(std::string_view table);
 
 // Raises an error that says what to do unless the server is a Citus coordinator.
 [[nodiscard]] std::string require_citus_ddl();

@@ -429,13 +429,15 @@ ClaimPlan claim_plan(const TableSql& t) {
     return row_lock_plan(t);
 }
 
-// The id alone identifies a job, so rare lookups can do without its bucket.
+// A poll would need every node, so it always answers "maybe", and a claim does the search.
 QueuePlan plan_with_buckets(const TableSql& t) {
     const TableSql one = for_one_bucket(t);
+    auto inspection = inspection_plan(t, "SELECT 0", {});
+    inspection.find_row = inspection_plan(one, "", {}).find_row;
     return {
         .claim = claim_plan(one),
         .settlement = postgres_settlement_plan(one),
-        .inspection = inspection_plan(t, select_due_in_any_bucket(t), {}),
+        .inspection = std::move(inspection),
         .due_buckets = select_due_buckets(t)};
 }
 

@@ -39,13 +39,18 @@ Sql has_listed_lease(const TableSql& t) {
            Sql(t.dialect.token_equals()) + "rowq_token";
 }
 
+// The start of an ack, up to the table that lists its jobs.
+Sql ack_joined_with(const TableSql& t) {
+    return t.table.keeps_done_jobs()
+               ? "UPDATE " + t.name + " SET " + set_finished(t, Status::done) + " FROM "
+               : "DELETE FROM " + t.name + " USING ";
+}
+
 SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
-    const Sql change = t.table.keeps_done_jobs()
-                           ? "UPDATE " + t.name + " SET " + set_finished(t, Status::done) + " FROM "
-                           : "DELETE FROM " + t.name + " USING ";
     const Sql ack =
-        "WITH rowq_done AS (" + change + listed_leases(t) + " WHERE " + has_listed_lease(t) +
+        "WITH rowq_done AS (" + ack_joined_with(t) + listed_leases(t) + " WHERE " +
+        has_listed_lease(t) +
         " RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(" +
         postgres_id_list(t) +
         ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
@@ -113,6 +118,12 @@ Statement postgres_renew(const TableSql& t) {
 SettlementPlan postgres_settlement_plan(const TableSql& t) {
     auto plan = settlement_plan(t);
     if (t.uses(ClaimStrategy::lease)) plan.batching = settle_by_list(t);
+    if (t.uses(ClaimStrategy::row_lock) && t.table.has_ordered_batches() &&
+        !t.catalog.ids_may_repeat && !t.has(Role::started_at))
+        plan.ack_locked = t.statement(
+            ack_joined_with(t) +
+            postgres_lookup_list("unnest(" + postgres_id_list(t) + ") AS rowq_asked(rowq_id)") +
+            " WHERE " + has_listed_id(t));
     if (!t.dead_letter.empty() && !t.table.moves_dead_letters_to_queue())
         plan.dead_letter = {move_to_dead_letter_table(t)};
     return plan;

@@ -1,0 +1,221 @@
+#include "admission/bucket_claims.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::admission {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::size_t jobs_per_bucket_search = 100;
+// How long busy buckets can keep a job in another bucket from being found.
+constexpr auto bucket_search_interval = 250ms;
+// How often a worker on a data node that has no jobs may search the other nodes.
+constexpr auto foreign_search_interval = 500ms;
+
+} // namespace
+
+bool BucketRotation::has_any(std::span<const Bucket> buckets) const {
+    return std::ranges::find_first_of(turns_, buckets) != turns_.end();
+}
+
+void BucketRotation::finish_turn(bool has_more) {
+    const Bucket bucket = next();
+    turns_.pop_front();
+    failures_.erase(bucket);
+    if (has_more) turns_.push_back(bucket);
+}
+
+void BucketRotation::fail_turn(Time now) {
+    auto& failure = failures_[next()];
+    failure.until = now + Backoff{500ms, 8s}.delay(++failure.count);
+    turns_.pop_front();
+}
+
+std::vector<Bucket> BucketRotation::searchable(std::vector<Bucket> buckets, Time now) const {
+    std::erase_if(buckets, [&](Bucket bucket) {
+        const auto failure = failures_.find(bucket);
+        return has_any({&bucket, 1}) || (failure != failures_.end() && now < failure->second.until);
+    });
+    return buckets;
+}
+
+std::vector<Bucket> BucketRotation::failed() const {
+    std::vector<Bucket> buckets;
+    for (const auto& [bucket, failure] : failures_) buckets.push_back(bucket);
+    return buckets;
+}
+
+void BucketRotation::add(std::span<const Bucket> buckets) {
+    for (const Bucket bucket : buckets) {
+        if (!has_any({&bucket, 1})) turns_.push_back(bucket);
+    }
+}
+
+void BucketRotation::remove(std::span<const Bucket> buckets) {
+    for (const Bucket bucket : buckets) std::erase(turns_, bucket);
+}
+
+void Takeover::observe(const std::optional<Id>& first_job, Time now) {
+    if (is_active(now)) return;
+    if (!first_job || first_job != first_job_) first_seen_at_ = now;
+    first_job_ = first_job;
+    if (now - first_seen_at_ >= patience) until_ = now + duration;
+}
+
+BucketClaims::BucketClaims(
+    const claim::Queue& queue, const runtime::Runtime& runtime, claim::ErrorCallback report)
+    : queue_(queue), report_(std::move(report)), probing_(runtime, [this](Time now) {
+          queue_.shards->probe_failed_nodes();
+          return now + 100ms;
+      }) {
+    probing_.start();
+}
+
+claim::ClaimResult BucketClaims::claim(claim::ClaimRequest request, const Claim& claim_in_bucket) {
+    const std::lock_guard lock(mutex_);
+    claim::ClaimResult all;
+    std::set<Bucket> exhausted;
+    bool searched_all = false, has_suspect = false;
+    while (all.rows.empty() && !searched_all && !request.stop.stop_requested()) {
+        searched_all = search(request.scope, exhausted);
+        while (!rotation_.empty() && request.limit > 0 && !request.stop.stop_requested()) try {
+                request.scope.bucket = rotation_.next();
+                exhausted.insert(request.scope.bucket);
+                auto claimed = claim_in_bucket(request);
+                request.limit -= claimed.rows.size();
+                all.blocked |= claimed.blocked;
+                for (auto& job : claimed.rows) {
+                    has_suspect |= job->content.attempt_uncounted;
+                    all.rows.push_back(std::move(job));
+                }
+                // A poison suspect is released, and the isolated claim must find it in this bucket.
+                if (has_suspect) break;
+                rotation_.finish_turn(claimed.full && !claimed.rows.empty());
+            } catch (const Error& error) {
+                if (!concerns_whole_table(error, rotation_.next())) {
+                    fail_turn(error);
+                } else {
+                    rotation_.finish_turn(true);
+                    if (all.rows.empty()) throw;
+                }
+                if (!all.rows.empty()) break; // they must not wait for more failures
+            }
+    }
+    all.full = !searched_all || !rotation_.empty();
+    // The queue is not known to be empty, so the subscription must not inspect it, or end a drain.
+    if (all.rows.empty() && check_failures()) all.rescan_at = Time::clock::now() + 1s;
+    return all;
+}
+
+bool BucketClaims::has_due_jobs(const claim::Scope& scope) {
+    const std::lock_guard lock(mutex_);
+    // The search starts afresh, but the turns must keep their order.
+    BucketRotation turns = rotation_;
+    rotation_.remove(all_buckets);
+    for (auto& [name, visit] : visits_) visit.searched_at = {};
+    search(scope, {});
+    if (rotation_.empty()) return check_failures();
+    if (!turns.empty()) rotation_ = std::move(turns);
+    return true;
+}
+
+// Returns whether another search would add no bucket. The local node comes first.
+bool BucketClaims::search(const claim::Scope& scope, const std::set<Bucket>& exhausted) {
+    const auto nodes = queue_.shards->nodes();
+    const bool was_empty = rotation_.empty();
+    auto retries = rotation_.searchable(rotation_.failed(), Time::clock::now());
+    std::erase_if(retries, [&](Bucket bucket) { return exhausted.contains(bucket); });
+    auto omitted = exhausted; // a failed bucket would fail the search of its whole node
+    for (const Bucket bucket : rotation_.failed()) omitted.insert(bucket);
+
+    bool complete = was_empty;
+    for (const auto& node : nodes) {
+        auto& visit = visits_[node.name];
+        if (!std::exchange(visit.is_reported, bool(node.failure)) && node.failure && report_)
+            report_(queue_.located(*node.failure));
+        const Time now = Time::clock::now();
+        const bool is_foreign = nodes.front().is_local && !node.is_local;
+        const auto is_left_alone = [&] {
+            return is_foreign && rotation_.has_any(nodes.front().buckets) &&
+                   !visit.takeover.is_active(now);
+        };
+        if (is_left_alone() || node.failure) rotation_.remove(node.buckets);
+        const auto interval = is_left_alone() ? Takeover::patience
+                              : is_foreign    ? foreign_search_interval
+                              : was_empty     ? 0ms
+                                              : bucket_search_interval;
+        if (node.failure || now < visit.searched_at + interval) continue;
+
+        auto buckets = rotation_.searchable(node.buckets, now);
+        std::erase_if(buckets, [&](Bucket bucket) { return omitted.contains(bucket); });
+        const bool found_all = buckets.empty() || search_node(node, std::move(buckets), scope);
+        if (is_left_alone()) rotation_.remove(node.buckets);
+        if (found_all || is_left_alone())
+            visit.searched_at = Time::clock::now();
+        else
+            complete = false;
+    }
+    rotation_.add(retries);
+    return complete;
+}
+
+// Returns whether it has found all of `buckets` that have due jobs.
+bool BucketClaims::search_node(
+    const Node& node, std::vector<Bucket> buckets, const claim::Scope& scope) try {
+    const auto& statement = queue_.plan.due_buckets.value();
+    auto inputs = queue_.inputs(scope);
+    std::vector<Id> listed;
+    for (const Bucket bucket : buckets) listed.emplace_back(std::int64_t{bucket});
+    inputs.ids = queue_.dialect.list_of(listed);
+    inputs.limit = jobs_per_bucket_search;
+    std::vector<query::ClaimedRow> jobs;
+    const std::array calls{query::bind(statement, inputs)};
+    auto found =
+        queue_.gate->run([&] { return queue_.read(buckets.front(), claim::claim_limits, calls); });
+    query::append_claimed(jobs, statement, std::move(found.front()));
+    for (const auto& job : jobs) rotation_.add({&job.content.bucket, 1});
+    visits_[node.name].takeover.observe(
+        jobs.empty() ? std::nullopt : std::optional(jobs.front().content.id), Time::clock::now());
+    return jobs.size() < jobs_per_bucket_search;
+} catch (const Error& error) {
+    if (concerns_whole_table(error, buckets.front())) throw;
+    if (!error.connection_lost()) rotation_.add(buckets); // their claims show which of them fails
+    return true;
+}
+
+// Whether the error says nothing about the bucket or its node.
+bool BucketClaims::concerns_whole_table(const Error& error, Bucket bucket) const {
+    if (error.connection_lost()) return !queue_.shards->is_down(bucket);
+    return error.code() != ErrorCode::database || queue_.gate->locked();
+}
+
+// The shard map keeps track of lost nodes.
+void BucketClaims::fail_turn(const Error& error) {
+    if (error.connection_lost()) return rotation_.finish_turn(false);
+    const Bucket bucket = rotation_.next();
+    const auto text =
+        fmt::format("bucket {} is set aside until its claims succeed: {}", bucket, error.text());
+    if (std::ranges::count(rotation_.failed(), bucket) == 0 && report_)
+        report_(queue_.located(Error(error.code(), text, error.details())));
+    last_error_ = error;
+    rotation_.fail_turn(Time::clock::now());
+}
+
+// Returns whether any bucket is out of reach, and throws if all are.
+bool BucketClaims::check_failures() {
+    const auto failed = rotation_.failed();
+    std::set<Bucket> unreachable(failed.begin(), failed.end());
+    for (const auto& node : queue_.shards->nodes()) {
+        if (!node.failure) continue;
+        unreachable.insert(node.buckets.begin(), node.buckets.end());
+        last_error_ = node.failure;
+    }
+    if (unreachable.size() == all_buckets.size()) throw Error(last_error_.value());
+    return !unreachable.empty();
+}
+
+} // namespace rowq::detail::admission

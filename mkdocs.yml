@@ -34,6 +34,7 @@ markdown_extensions:
 nav:
   - Home: README.md
   - Tutorial:
+      - docs/README.md
       - docs/tutorial/tutorial.md
       - docs/tutorial/deployment.md
       - examples/order_service/README.md
@@ -121,6 +122,7 @@ nav:
           - docs/databases/sqlite.md
           - docs/databases/tested.md
       - Project:
+          - docs/project/upgrade.md
           - docs/project/compatibility.md
           - SECURITY.md
           - CHANGELOG.md

@@ -315,8 +315,8 @@ public:
         return with(detail::Role::due_at, column, true);
     }
 
-    /// Sets the integer column that counts attempts from 1. NULL counts as 1. Required by
-    /// Subscription::max_attempts().
+    /// Sets the integer column that counts attempts from 1. NULL counts as 1. Without it,
+    /// Subscription::max_attempts() counts in memory.
     [[nodiscard]] constexpr Table attempt(std::string_view column) const {
         return with(detail::Role::attempt, column, false);
     }

@@ -1,0 +1,84 @@
+"""Follows docs/project/upgrade.md, on a database that the previous release has filled."""
+
+import os
+import subprocess
+import time
+from contextlib import closing
+
+import support
+
+PAGE = "project/upgrade.md"
+PREVIOUS = os.environ.get("ROWQ_PREVIOUS", "")
+WORK = "work", "--drain", "--exec", "cat; echo"
+
+
+class Upgrade:
+    def setUp(self):
+        if not os.path.exists(PREVIOUS):
+            self.skipTest("this clone lacks the previous release")
+        self.urls = {}
+        self.create()
+        self.old("init")
+
+    def old(self, *arguments, **options):
+        return support.run(PREVIOUS, "--db", self.urls["owner"], *arguments, **options)
+
+    def start(self, program, *arguments):
+        process = subprocess.Popen([program, "-q", "--db", self.urls["owner"], *arguments], stdout=subprocess.PIPE, text=True)
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_old_and_new_workers_share_a_queue(self):
+        payloads = sorted(map(str, range(1000)))
+        self.old("push", "--lines", "-", input="\n".join(payloads))
+        self.old("pause")
+        self.rowq("owner", "migrate")
+        workers = [self.start(program, *WORK) for program in (PREVIOUS, support.ROWQ)]
+        deadline = time.monotonic() + support.TIMEOUT
+        while len({worker["version"] for worker in self.rowq_json("owner", "workers")}) < 2:
+            self.assertLess(time.monotonic(), deadline)
+        self.rowq("owner", "resume")
+        old, new = (worker.communicate(timeout=support.TIMEOUT)[0].split() for worker in workers)
+        self.assertTrue(old and new)
+        self.assertEqual(sorted(old + new), payloads)
+
+    def test_jobs_unique_keys_limits_and_schedules_carry_over(self):
+        window = "--unique", "daily", "--unique-window", "1h"
+        self.old("push", "plain")
+        self.old("push", "unique", "--unique", "key")
+        self.old("push", "windowed", *window)
+        self.old("limit", "--queue", "default", "--concurrency", "1")
+        self.old("schedule", "add", "tick", "--every", "1s", "--queue", "ticks", "tock")
+
+        with closing(self.connect(self.urls["owner"])) as connection:
+            cursor = connection.cursor()
+            cursor.execute(*support.code_blocks(PAGE, "sql"))
+            self.assertEqual(cursor.fetchone()[0], 0)
+        for line in support.code_blocks(PAGE, "sh")[0].splitlines():
+            self.rowq("owner", *line.split()[1:])
+
+        self.assertNotEqual(self.old(*WORK, check=False).returncode, 0)
+        for _ in range(2):
+            self.rowq("owner", "push", "duplicate", *window)
+            self.rowq("owner", "push", "new", "--unique", "other")
+        self.assertEqual([limit["concurrency"] for limit in self.rowq_json("owner", "limit")], [1])
+        self.assertEqual(self.rowq("owner", *WORK, "--workers", "4").stdout.split(), ["plain", "unique", "windowed", "new"])
+        ticks = self.start(support.ROWQ, "work", "--queue", "ticks", "--exec", "cat; echo; kill $PPID")
+        self.assertIn("tock", ticks.communicate(timeout=support.TIMEOUT)[0])
+
+
+class Sqlite(Upgrade, support.Sqlite):
+    pass
+
+
+class Postgres(Upgrade, support.Postgres):
+    pass
+
+
+class Mysql(Upgrade, support.Mysql):
+    pass
+
+
+class Mariadb(Upgrade, support.Mariadb):
+    pass

@@ -214,7 +214,7 @@ Subscription subscribe(
     return subscription.readiness_check([pool] { pool->check_readiness(); })
         .order(mapping->order())
         .workers(4)
-        .batch(1'000)
+        .batch(2'500)
         .max_attempts(unlimited_attempts)
         .backoff(1s, 1min);
 }

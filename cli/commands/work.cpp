@@ -256,7 +256,7 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
             "--workers", options.workers,
             "Number of batches that are published at once. Default: 4")
         ->check(CLI::Range(1, 1'000));
-    relay.add_option("--batch", options.batch, "Maximum number of jobs in a batch. Default: 1000")
+    relay.add_option("--batch", options.batch, "Maximum number of jobs in a batch. Default: 2500")
         ->check(CLI::Range(1, 50'000));
     add_work_duration(
         relay, "--timeout", options.timeout,

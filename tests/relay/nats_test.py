@@ -80,6 +80,11 @@ class Nats(scenarios.RealServer, support.RelayTest):
             client.call(f"STREAM.PURGE.{name}")
         return messages
 
+    def test_row_locks_keep_every_event_in_order_through_crashes(self):
+        self.sql("DROP TABLE rowq_jobs")
+        self.rowq("init", "--order", "key", "--with", "trigger", "--claim", "row-lock")
+        self.test_two_relays_keep_every_event_in_order_through_crashes()
+
     def test_a_forbidden_message_dies(self):
         self.url = self.tls_url
         self.create(self.topic)

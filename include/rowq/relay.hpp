@@ -103,9 +103,10 @@ struct SinkOptions {
 struct Options {
     std::string queue = {};  ///< as for Broker::subscribe()
     bool all_queues = false; ///< instead of `queue`; needs order by queue
+
     /// A template with `{queue}`, `{kind}`, `{partition_key}` and `{COLUMN}`. Default: the queue, or
-    /// else the table's name. With the header column `aggregatetype`, as in Debezium's outbox, the
-    /// default is "outbox.event.{aggregatetype}".
+    /// else the table. With the header column `aggregatetype`, as for Debezium, the
+    /// default is `outbox.event.{aggregatetype}`.
     std::string topic = {};
     /// Default: the table's order if it has one, or else Ordering::key if it has a partition key.
     std::optional<Ordering> order = {};

@@ -83,7 +83,7 @@ def measure_rowq(server, kind, jobs):
         task = client.external(kind)
         return measure(
             "rowq-worker benchmark --poll-interval 100ms",
-            lambda flags: client.enqueue_many(task.prepare(is_last=flag) for flag in flags),
+            lambda flags: client.push_many(task.prepare(is_last=flag) for flag in flags),
             jobs,
             ROWQ_DB=database.url,
         )

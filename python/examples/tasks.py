@@ -9,5 +9,5 @@ def divide(a: float, b: float) -> float:
 
 
 if __name__ == "__main__":
-    divide.enqueue(1, 0)
-    print(divide.enqueue(6, 3).result(timeout=60))
+    divide.push(1, 0)
+    print(divide.push(6, 3).result(timeout=60))

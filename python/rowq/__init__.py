@@ -20,14 +20,14 @@ from ._errors import (
     Interrupted,
     JobFailedError,
     NotFoundError,
-    Retry,
+    RetryAfter,
     SchemaError,
     Snooze,
     Suspended,
     WaitTimeoutError,
 )
 from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
-from ._tasks import EnqueueOptions, NewJob, Task
+from ._tasks import NewJob, PushOptions, Task
 from ._worker import Worker, WorkerOptions
 
 __version__: str = _native.version
@@ -40,7 +40,6 @@ __all__ = [
     "DeadLetter",
     "Delivery",
     "EncodeError",
-    "EnqueueOptions",
     "Error",
     "Group",
     "GroupStatus",
@@ -51,7 +50,8 @@ __all__ = [
     "JobResult",
     "NewJob",
     "NotFoundError",
-    "Retry",
+    "PushOptions",
+    "RetryAfter",
     "SchemaError",
     "Snooze",
     "Suspended",

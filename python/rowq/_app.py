@@ -117,7 +117,7 @@ class App:
 
         - `kind`: its name in the database. Default: "module.function".
         - `aliases`: former kinds, whose jobs it also runs.
-        - `queue`, `priority`, `keep_result`: the defaults of these `EnqueueOptions`.
+        - `queue`, `priority`, `keep_result`: the defaults of these `PushOptions`.
         - `max_attempts`: attempts until a job is dead. Default: 25, which takes 4 to 9 days.
         - `backoff`: the first and the longest delay, which doubles. Default: 1 s and 1 day.
         - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
@@ -151,7 +151,7 @@ class App:
         """Returns a task that another program runs. Its keyword arguments become a JSON object."""
 
         def elsewhere(**arguments: object) -> None:
-            raise ConfigError(f"{kind} belongs to another program, and can only be enqueued")
+            raise ConfigError(f"{kind} belongs to another program, and can only be pushed")
 
         return Task(self, elsewhere, kind).using(queue=queue)
 
@@ -171,7 +171,7 @@ class App:
         missed: Literal["skip", "one", "all"] = "one",
         overlap: Literal["allow", "skip"] = "allow",
     ) -> None:
-        """Has the workers enqueue `job` at the times of `cron`, or `every` so often.
+        """Has the workers push `job` at the times of `cron`, or `every` so often.
 
         A starting worker stores the schedule under `name`, until `rowq schedule` deletes it.
         `missed` says which runs to make up after downtime, and `overlap` what to do while the
@@ -190,20 +190,20 @@ class App:
         if self._schedules.setdefault(name, fields) != fields:
             raise ConfigError(f'there is already a schedule "{name}": choose another name')
 
-    def enqueue_many(self, jobs: Iterable[NewJob[R]], *, connection: object = None) -> list[Job[R]]:
-        """Enqueues all of the prepared jobs or none, and returns them in order.
+    def push_many(self, jobs: Iterable[NewJob[R]], *, connection: object = None) -> list[Job[R]]:
+        """Pushes all of the prepared jobs or none, and returns them in order.
 
         With `connection`, they commit with its transaction, and its client's own exceptions pass
         through. Jobs with unique keys must agree in their task and all other options. Raises
         `ConfigError` for an invalid option, and `NotFoundError` for an unknown parent.
         """
-        return self._write(*self._push(jobs, connection))
+        return self._write(*self._prepare_push(jobs, connection))
 
-    async def aenqueue_many(
+    async def apush_many(
         self, jobs: Iterable[NewJob[R]], *, connection: object = None
     ) -> list[Job[R]]:
-        """Like `enqueue_many`, for coroutines."""
-        return await self._awrite(*self._push(jobs, connection))
+        """Like `push_many`, for coroutines."""
+        return await self._awrite(*self._prepare_push(jobs, connection))
 
     def job(self, id: Id) -> Job[Any]:
         """Returns a handle for the job with this id, without checking that it exists."""
@@ -299,7 +299,7 @@ class App:
             self._test_queue._keep_results(fields)
         return fields
 
-    def _push(
+    def _prepare_push(
         self, jobs: Iterable[NewJob[R]], connection: object
     ) -> tuple[object, Write[list[Job[R]]]]:
         new = prepared(jobs)
@@ -322,8 +322,8 @@ def _fields_of(jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
         ]
         if shared.count(shared[0]) < len(shared):
             raise ConfigError(
-                "unique jobs that are enqueued together must all have a key, and the same task and "
-                "options: enqueue them separately, on one connection if they must commit together"
+                "unique jobs that are pushed together must all have a key, and the same task and "
+                "options: push them separately, on one connection if they must commit together"
             )
     return fields
 

@@ -31,7 +31,7 @@ def current_job() -> Delivery:
     It is a context variable, so pass the result to any thread that the task starts.
     """
     if (delivery := current.get(None)) is None:
-        raise ConfigError("no job is running here: enqueue the task instead of calling it")
+        raise ConfigError("no job is running here: push the task instead of calling it")
     return delivery
 
 
@@ -128,14 +128,14 @@ class Delivery:
             stored = await in_thread(lambda: self._store(name, value))
         return cast(R, decode(stored))
 
-    def enqueue(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
-        """A step that enqueues prepared jobs exactly once, and keeps their results for this job."""
+    def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
+        """A step that pushes prepared jobs exactly once, and keeps their results for this job."""
         new = prepared(jobs)
         fields = [
             one | {"keep_result": one.get("keep_result") or 0} for one in self._app._fields(new)
         ]
         if connection_of(new, None) is not None:
-            raise ConfigError("a step enqueues in its own transaction: omit the connection")
+            raise ConfigError("a step pushes in its own transaction: omit the connection")
         ids = self._outside_step().push_step(checked_name(name), fields)
         return self._app._pushed(new, [(id, "inserted") for id in ids])
 
@@ -151,7 +151,10 @@ class Delivery:
         return decode(value)
 
     def wait_for(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
-        """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
+        """Waits until up to 1,000 jobs have ended in any way, and returns their results.
+
+        C++ and the CLI call this `await`, which Python reserves.
+        """
         return read_results(self._outside_step().await_jobs([id_of(job) for job in jobs]))
 
     def wait_for_group(self, group: Group | str) -> GroupStatus:
@@ -159,7 +162,7 @@ class Delivery:
         return GroupStatus(*self._outside_step().await_group(name_of(group)))
 
     aparents = awaitable(parents)
-    aenqueue = awaitable(enqueue)
+    apush = awaitable(push)
     asleep = awaitable(sleep)
     await_for_event = awaitable(wait_for_event)
     await_for = awaitable(wait_for)

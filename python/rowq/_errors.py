@@ -48,7 +48,7 @@ class WaitTimeoutError(Error, TimeoutError):
     """A job, a group or an event was not ready in time."""
 
 
-class Retry(Exception):
+class RetryAfter(Exception):
     """Raise it in a task to fail this attempt, and to replace the backoff with `delay`."""
 
     def __init__(self, delay: float | timedelta) -> None:

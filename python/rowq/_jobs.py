@@ -1,4 +1,4 @@
-"""Handles for jobs and job groups that have been enqueued."""
+"""Handles for jobs and job groups that have been pushed."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ class JobInfo:
 
 @dataclass(frozen=True)
 class Job(Generic[R]):
-    """An enqueued job. Store its `id`, and get it back with `App.job`. Thread safe.
+    """A pushed job. Store its `id`, and get it back with `App.job`. Thread safe.
 
     `outcome` is "inserted" or, with a unique key, "replaced", "deferred" or "duplicate". The `id`
     of a duplicate is that of the existing job.
@@ -131,7 +131,7 @@ def id_of(job: Job[Any] | Id) -> Id:
     if isinstance(job, Job):
         return job.id
     if not isinstance(job, (int, str)) or isinstance(job, bool):
-        raise ConfigError(f"expected an enqueued job or its id, not {type(job).__name__}")
+        raise ConfigError(f"expected a pushed job or its id, not {type(job).__name__}")
     return job if isinstance(job, int) and job.bit_length() < 64 else checked_name(str(job))
 
 
@@ -170,7 +170,7 @@ class Group:
     _is_entered: bool = field(default=False, repr=False)
 
     def open(self) -> None:
-        """Creates the group unless it exists, as enqueuing a member does."""
+        """Creates the group unless it exists, as pushing a member does."""
         self.app._write(self._connection, self._open)
 
     def close(self) -> None:

@@ -111,9 +111,9 @@ def _client_of(connection: object) -> str:
 def _unsupported(connection: object) -> ConfigError:
     kind = type(connection)
     return ConfigError(
-        f"cannot enqueue through a {kind.__module__}.{kind.__name__}: pass a connection of "
+        f"cannot push through a {kind.__module__}.{kind.__name__}: pass a connection of "
         "psycopg, psycopg2, PyMySQL, sqlite3 or Django, or a Connection or Session of SQLAlchemy; "
-        "for asyncpg and other asynchronous connections, await aenqueue() instead"
+        "for asyncpg and other asynchronous connections, await apush() instead"
     )
 
 
@@ -261,7 +261,7 @@ async def _adapt_async(connection: Any, relay: Execute) -> tuple[Session, AsyncE
 
     if not _is_async(connection):
         raise ConfigError(
-            f"a {type(connection).__name__} is not an asynchronous connection: call enqueue()"
+            f"a {type(connection).__name__} is not an asynchronous connection: call push()"
         )
     match _client_of(connection):
         case "asyncpg":

@@ -36,7 +36,7 @@ R = TypeVar("R", covariant=True)
 T = TypeVar("T")
 
 
-class EnqueueOptions(TypedDict, total=False):
+class PushOptions(TypedDict, total=False):
     """The keywords of `Task.using`. None stands for the default.
 
     - `queue`: default "default".
@@ -96,11 +96,11 @@ def _to_native(name: str, value: Any) -> object:
 
 @dataclass(frozen=True)
 class NewJob(Generic[R]):
-    """A job that has yet to be enqueued; see `Task.prepare`. `payload` is JSON text."""
+    """A job that has yet to be pushed; see `Task.prepare`. `payload` is JSON text."""
 
     kind: str
     payload: str
-    options: EnqueueOptions
+    options: PushOptions
     _native: dict[str, Any] = field(repr=False, compare=False)
 
     @property
@@ -121,7 +121,7 @@ def connection_of(jobs: list[NewJob[Any]], given: object) -> object:
     named = [given, *(job.options.get("connection") for job in jobs)]
     chosen = next((one for one in named if one is not None), None)
     if any(one is not None and one is not chosen for one in named):
-        raise ConfigError("jobs that are enqueued together must use one connection")
+        raise ConfigError("jobs that are pushed together must use one connection")
     for job in jobs:  # one connection would wait for the other's lock on the group
         group = job.options.get("group")
         if isinstance(group, Group) and group._is_entered and group._connection is not chosen:
@@ -140,7 +140,7 @@ class Task(Generic[P, R]):
         self.app = app
         self.function = function
         self.kind = kind
-        self._options: EnqueueOptions = {}
+        self._options: PushOptions = {}
         self._native: dict[str, Any] = {"kind": kind}
         # A decorator may add or remove arguments, so only its own signature can be trusted.
         self._signature = inspect.signature(function, follow_wrapped=False)
@@ -160,10 +160,10 @@ class Task(Generic[P, R]):
     def __repr__(self) -> str:
         return f"<rowq.Task {self.kind}>"
 
-    def using(self, **options: Unpack[EnqueueOptions]) -> Self:
-        """Returns a copy that enqueues with these `EnqueueOptions`. Raises `ConfigError`."""
-        if unknown := options.keys() - EnqueueOptions.__annotations__:
-            known = ", ".join(EnqueueOptions.__annotations__)
+    def using(self, **options: Unpack[PushOptions]) -> Self:
+        """Returns a copy that pushes with these `PushOptions`. Raises `ConfigError`."""
+        if unknown := options.keys() - PushOptions.__annotations__:
+            known = ", ".join(PushOptions.__annotations__)
             raise ConfigError(f"there is no option {min(unknown)}; choose from {known}")
         changed = object.__new__(type(self))
         vars(changed).update(vars(self))
@@ -182,7 +182,7 @@ class Task(Generic[P, R]):
     @overload
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> NewJob[R]: ...
     def prepare(self, /, *args: Any, **kwargs: Any) -> NewJob[Any]:
-        """Makes a job for `App.enqueue_many`, `App.schedule` or `Delivery.enqueue`.
+        """Makes a job for `App.push_many`, `App.schedule` or `Delivery.push`.
 
         Arguments are None, booleans, numbers, strings, lists, and dicts with string keys. A tuple
         arrives as a list. Raises `EncodeError` for any other or beyond 200 levels,
@@ -203,24 +203,24 @@ class Task(Generic[P, R]):
         return NewJob(self.kind, payload, self._options, self._native)
 
     @overload
-    def enqueue(
+    def push(
         self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs
     ) -> Job[T]: ...
     @overload
-    def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]: ...
-    def enqueue(self, /, *args: Any, **kwargs: Any) -> Job[Any]:
-        """Enqueues one job. Raises like `prepare` and `App.enqueue_many`."""
-        return self.app.enqueue_many([self.prepare(*args, **kwargs)])[0]
+    def push(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]: ...
+    def push(self, /, *args: Any, **kwargs: Any) -> Job[Any]:
+        """Pushes one job. Raises like `prepare` and `App.push_many`."""
+        return self.app.push_many([self.prepare(*args, **kwargs)])[0]
 
     @overload
-    async def aenqueue(
+    async def apush(
         self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs
     ) -> Job[T]: ...
     @overload
-    async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]: ...
-    async def aenqueue(self, /, *args: Any, **kwargs: Any) -> Job[Any]:
-        """Like `enqueue`, for coroutines."""
-        return (await self.app.aenqueue_many([self.prepare(*args, **kwargs)]))[0]
+    async def apush(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]: ...
+    async def apush(self, /, *args: Any, **kwargs: Any) -> Job[Any]:
+        """Like `push`, for coroutines."""
+        return (await self.app.apush_many([self.prepare(*args, **kwargs)]))[0]
 
     def _check_arguments(self, args: Iterable[Any], kwargs: dict[str, Any]) -> None:
         try:

@@ -28,7 +28,7 @@ from ._errors import (
     DatabaseError,
     DeadLetter,
     Interrupted,
-    Retry,
+    RetryAfter,
     Snooze,
     Suspended,
 )
@@ -308,7 +308,7 @@ class Worker:
             )
         delay, error = -1, _deciding(error)
         try:
-            if isinstance(error, (Retry, Snooze)):
+            if isinstance(error, (RetryAfter, Snooze)):
                 delay = microseconds(error.delay, "the delay")
         except Exception as invalid:
             error = invalid
@@ -316,7 +316,7 @@ class Worker:
             return job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
         retried = isinstance(
-            error, (Retry, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
+            error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
         )
         dies = isinstance(error, DeadLetter) or not retried
         trace = ""
@@ -325,7 +325,7 @@ class Worker:
             trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
             if self._on_error:
                 self._on_error(error)
-            if not isinstance(error, Retry):
+            if not isinstance(error, RetryAfter):
                 event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
                 logger.error(
                     "job %s (%s) has raised",
@@ -362,7 +362,7 @@ def class_path(kind: type) -> str:
 
 def _deciding(error: BaseException) -> BaseException:
     """Finds a job's outcome also in what an asyncio.TaskGroup raises."""
-    outcomes = (DeadLetter, Interrupted, Retry, Snooze, Suspended)
+    outcomes = (DeadLetter, Interrupted, RetryAfter, Snooze, Suspended)
     while isinstance(error, BaseExceptionGroup) and (found := error.subgroup(outcomes)):
         error = found.exceptions[0]
     if not isinstance(error, Interrupted) or error.args != ("timed_out",):

@@ -4,7 +4,7 @@ import time
 from typing import Any, Self
 
 from ._app import App, new_engine
-from ._errors import ConfigError, Retry, WaitTimeoutError
+from ._errors import ConfigError, RetryAfter, WaitTimeoutError
 from ._tasks import NewJob, Task
 from ._values import MAX_DURATION, Duration, Id, microseconds
 from ._worker import Worker, WorkerOptions
@@ -57,17 +57,17 @@ class TestQueue:
         self._errors.clear()
         del self._engine
 
-    def enqueued(self, task: Task[..., Any] | str | None = None) -> list[NewJob[Any]]:
-        """Returns the jobs enqueued so far, of one task or kind or of all, without duplicates."""
+    def pushed(self, task: Task[..., Any] | str | None = None) -> list[NewJob[Any]]:
+        """Returns the jobs pushed so far, of one task or kind or of all, without duplicates."""
         kind = task.kind if isinstance(task, Task) else task
         return [job for job in self._jobs.values() if kind in (None, job.kind)]
 
-    def assert_enqueued(self, task: Task[..., Any], /, *args: object, **kwargs: object) -> None:
-        """Raises `AssertionError` unless the task was enqueued with these arguments."""
+    def assert_pushed(self, task: Task[..., Any], /, *args: object, **kwargs: object) -> None:
+        """Raises `AssertionError` unless the task was pushed with these arguments."""
         __tracebackhide__ = True
         wanted = task.prepare(*args, **kwargs).arguments
-        if wanted not in (found := [job.arguments for job in self.enqueued(task)]):
-            raise AssertionError(f"{task.kind} was not enqueued with {wanted}, but with {found}")
+        if wanted not in (found := [job.arguments for job in self.pushed(task)]):
+            raise AssertionError(f"{task.kind} was not pushed with {wanted}, but with {found}")
 
     def advance(self, duration: Duration) -> None:
         """Moves rowq's clock forward, but not Python's."""
@@ -92,7 +92,7 @@ class TestQueue:
             while True:
                 now = time.time_ns() // 1_000 + self._offset
                 self._run_due(worker, deadline)
-                errors = [error for error in self._errors if not isinstance(error, Retry)]
+                errors = [error for error in self._errors if not isinstance(error, RetryAfter)]
                 if errors and raise_errors:
                     raise errors[0]
                 if not skip_delays or (due := self._engine.next_due_time(now)) is None:
@@ -106,7 +106,7 @@ class TestQueue:
             )
 
     def _own_queues(self) -> set[str]:
-        return {job.options["queue"] for job in self.enqueued() if job.kind in self._app._handlers}
+        return {job.options["queue"] for job in self.pushed() if job.kind in self._app._handlers}
 
     def _start(self) -> Worker:
         self._queues |= self._app._queues() | self._own_queues()

@@ -52,12 +52,12 @@ def main():
     unique = select.using(unique_key="k", delay=3_600)
     for rolls_back in (True, False):
         with transaction.atomic():
-            assert async_to_sync(unique.aenqueue)("").outcome == "inserted"
-            assert unique.enqueue("").outcome == "duplicate"
+            assert async_to_sync(unique.apush)("").outcome == "inserted"
+            assert unique.push("").outcome == "duplicate"
             result = sign_up("ada")
             assert get_app().send_event("signed up")
             with get_app().group("g") as group:
-                select.using(group=group).enqueue("SELECT 1")
+                select.using(group=group).push("SELECT 1")
             transaction.set_rollback(rolls_back)
         for missing in ["", "x" * 999, "9" * 30] + [result.id] * rolls_back:
             with pytest.raises(TaskResultDoesNotExist):
@@ -82,8 +82,8 @@ def main():
 
     if connection.vendor in SESSION_SQL:
         identify, kill = SESSION_SQL[connection.vendor]
-        session = select.enqueue(identify).result(SOON)
-        assert select.enqueue(identify).result(SOON) == session
+        session = select.push(identify).result(SOON)
+        assert select.push(identify).result(SOON) == session
         connection.cursor().execute(kill, [session])
-        assert select.enqueue(identify).result(SOON) != session
-        assert len({select_async.enqueue(identify).result(SOON) for _ in "12"}) == 2
+        assert select.push(identify).result(SOON) != session
+        assert len({select_async.push(identify).result(SOON) for _ in "12"}) == 2

@@ -21,7 +21,7 @@ def work(start):
 
 @pytest.fixture
 def push(app):
-    return lambda kind, **arguments: app.external(kind).using(keep_result=True).enqueue(**arguments)
+    return lambda kind, **arguments: app.external(kind).using(keep_result=True).push(**arguments)
 
 
 def runs(prefix=""):
@@ -93,8 +93,8 @@ async def finishing():
     while not rowq.current_job().stop_requested:
         await asyncio.sleep(0.01)
     await asyncio.to_thread(int)
-finishing.enqueue()
-endless = app.task(lambda: (started.release(), time.sleep(600))).enqueue()
+finishing.push()
+endless = app.task(lambda: (started.release(), time.sleep(600))).push()
 rowq.Worker(app, rowq.WorkerOptions(grace=1)).start()
 started.acquire(), started.acquire()
 """
@@ -181,14 +181,14 @@ def test_a_worker_that_cannot_start_says_why_and_exits(start, monkeypatch):
 
 
 @on()
-def test_both_sides_of_a_fork_can_enqueue(start):
+def test_both_sides_of_a_fork_can_push(start):
     script = """
 import asyncio, os, sys, worker_tasks as t
-asyncio.run(t.nothing.aenqueue())
+asyncio.run(t.nothing.apush())
 children = [os.fork() for _ in range(2)]
 for _ in range(10):
-    t.nothing.enqueue()
-    asyncio.run(t.nothing.aenqueue())
+    t.nothing.push()
+    asyncio.run(t.nothing.apush())
 if children[1]:
     assert all(os.waitpid(pid, 0)[1] == 0 for pid in children if pid)
 """
@@ -199,12 +199,12 @@ if children[1]:
 def test_pythons_sqlite_module_does_not_break_the_locks_of_the_extension(start):
     script = """
 import os, rowq, sqlite3, worker_tasks as t
-t.nothing.enqueue()
+t.nothing.push()
 other = sqlite3.connect("rowq.db")
 other.execute("SELECT * FROM rowq_jobs").fetchall()
 other.close()
 for _ in range(100):
-    t.nothing.enqueue()
+    t.nothing.push()
 os._exit(0)
 """
     command("python", "-c", script)
@@ -217,7 +217,7 @@ import ctypes, importlib.util, os, sqlite3
 package = importlib.util.find_spec("rowq").submodule_search_locations[0]
 ctypes.CDLL(package + ".libs/libsqlite3.so.0", os.RTLD_GLOBAL)
 import rowq
-rowq.App().external("x").enqueue()
+rowq.App().external("x").push()
 """
     assert "private copy of SQLite" in command("python", "-c", script, status=1)
     assert not Path("rowq.db").exists()
@@ -243,7 +243,7 @@ def test_the_interpreter_exits_with_a_running_worker(start, exits):
 import random, sys, threading, time, rowq, worker_tasks as t
 def keep_pushing():
     while True:
-        t.app.enqueue_many([t.nothing.prepare(), t.nothing_async.prepare(), t.busy.prepare("x")])
+        t.app.push_many([t.nothing.prepare(), t.nothing_async.prepare(), t.busy.prepare("x")])
 rowq.Worker(t.app, rowq.WorkerOptions(grace=random.choice([0, 5]))).start()
 threading.Thread(target=keep_pushing, daemon=True).start()
 time.sleep(random.random() / 10)
@@ -256,7 +256,7 @@ time.sleep(random.random() / 10)
 @on()
 @pytest.mark.parametrize("jobs", [pytest.param(10_000, marks=pytest.mark.slow)])
 def test_no_job_is_lost_when_processes_are_killed(app, work, jobs):
-    app.enqueue_many(app.external("busy").prepare(name=i) for i in range(jobs))
+    app.push_many(app.external("busy").prepare(name=i) for i in range(jobs))
     worker = work("--processes", 4, "--lease", 2, "--drain")
     children = Path(f"/proc/{worker.pid}/task/{worker.pid}/children")
     kills = 0
@@ -280,7 +280,7 @@ def test_memory_is_flat_over_a_million_tasks(app, work, push):
     ] * 5_000
     kib = []
     for _ in range(20):
-        app.enqueue_many(jobs)
+        app.push_many(jobs)
         push("nothing").result(SOON)
         kib.append(
             int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{worker.pid}/status").read_text())[1])

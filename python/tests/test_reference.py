@@ -8,9 +8,7 @@ import rowq
 from rowq.testing import TestQueue
 
 PAGE = Path(__file__).parents[2] / "docs/python/reference.md"
-FIRST = (
-    "App Task EnqueueOptions NewJob Job JobResult JobInfo Group GroupStatus current_job Delivery"
-)
+FIRST = "App Task PushOptions NewJob Job JobResult JobInfo Group GroupStatus current_job Delivery"
 
 
 def call(name, function):

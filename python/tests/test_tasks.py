@@ -25,8 +25,8 @@ def test_functions_and_coroutines_get_their_arguments_and_return_results(app):
         job = rowq.current_job()
         return [self, job.attempt, job.queue, job.partition_key, job.headers]
 
-    jobs = app.enqueue_many([spread.prepare(1), spread.prepare(None, 2**70, 5, d="\0\N{ROCKET}")])
-    jobs.append(asyncio.run(describe.using(partition_key=7, headers={"h": [1]}).aenqueue(self=1.5)))
+    jobs = app.push_many([spread.prepare(1), spread.prepare(None, 2**70, 5, d="\0\N{ROCKET}")])
+    jobs.append(asyncio.run(describe.using(partition_key=7, headers={"h": [1]}).apush(self=1.5)))
     drain(app)
     assert [job.result(0) for job in jobs] == [
         [1, 2, [], 3, {}],
@@ -47,7 +47,7 @@ def test_workers_bounds_the_tasks_of_all_queues_and_is_reached(app, claim):
         together.wait(SOON)
         slots.release()
 
-    app.enqueue_many(meet.using(queue="ab"[i < 3]).prepare() for i in range(20))
+    app.push_many(meet.using(queue="ab"[i < 3]).prepare() for i in range(20))
     drain(app, workers=4, queues=["a", "b"])
     assert command("rowq", "--json", "ls") == ""
 
@@ -60,7 +60,7 @@ def test_coroutines_share_the_applications_loop(app):
         async def meet():
             await together.wait()
 
-        await app.aenqueue_many([meet.prepare()] * 200)
+        await app.apush_many([meet.prepare()] * 200)
         threads = threading.active_count()
         async with rowq.Worker(app, rowq.WorkerOptions(workers=200)):
             await asyncio.wait_for(together.wait(), SOON)
@@ -71,7 +71,7 @@ def test_coroutines_share_the_applications_loop(app):
 
 def test_the_cli_and_python_run_each_others_jobs(app):
     app.task(lambda a, b: a + b, kind="add", aliases=["sum"])
-    ours = app.external("shout").using(keep_result=True).enqueue(text="hi")
+    ours = app.external("shout").using(keep_result=True).push(text="hi")
     theirs = command("rowq", "push", "--kind", "sum", "--result", '{"a": 1, "b": 2}').strip()
     drain(app)
     command("rowq", "work", "--drain", "--exec", "tr a-z A-Z")
@@ -85,7 +85,7 @@ def test_a_failure_is_recorded_with_its_traceback_and_logged(app, caplog):
     def charge(card):
         raise KeyError(f"no card {card}")
 
-    jobs = [charge.enqueue(card) for card in (1, 22)]
+    jobs = [charge.push(card) for card in (1, 22)]
     drain(app)
     with pytest.raises(rowq.JobFailedError, match=r"(?s)is dead.*in charge.*KeyError: 'no card 1'"):
         jobs[0].result(0)
@@ -107,7 +107,7 @@ def test_a_failure_is_recorded_with_its_traceback_and_logged(app, caplog):
         (KeyboardInterrupt(), "dead", 1),
         (asyncio.CancelledError(), "dead", 1),
         (rowq.DeadLetter(), "dead", 1),
-        (rowq.Retry(60), "retrying", 2),
+        (rowq.RetryAfter(60), "retrying", 2),
         (rowq.Snooze(60), "scheduled", 1),
         (ExceptionGroup("", [rowq.Snooze(60)]), "scheduled", 1),
         (rowq.Snooze("soon"), "dead", 1),
@@ -122,15 +122,15 @@ def test_the_exception_chooses_the_outcome(app, rowq_queue, is_async, error, sta
         fail()
 
     queue = rowq_queue(app)
-    job = app.task(fail_async if is_async else fail, retry_on=OSError, backoff=(60, 60)).enqueue()
+    job = app.task(fail_async if is_async else fail, retry_on=OSError, backoff=(60, 60)).push()
     queue.run(skip_delays=False, raise_errors=False)
     assert (job.show().state, job.show().attempt) == (state, attempt)
 
 
 def test_jobs_that_cannot_run_are_kept_and_explained(app):
     app.task(lambda a: {a}, kind="known", backoff=(60, 60), retry_on=())
-    unknown, misfit = app.external("unknown").enqueue(), app.external("known").enqueue(b=1)
-    unstorable = app.external("known").using(keep_result=True).enqueue(a=1)
+    unknown, misfit = app.external("unknown").push(), app.external("known").push(b=1)
+    unstorable = app.external("known").using(keep_result=True).push(a=1)
     garbled = [
         app.job(command("rowq", "push", "--kind", "known", text).strip())
         for text in ("{", "7", "[" * 99_999)
@@ -150,18 +150,18 @@ def test_bad_input_raises_a_documented_error_and_stores_nothing(app):
     cycle.append(cycle)
     for value in (object(), b"x", {1: 2}, {"at": [datetime.now()]}, float("nan"), cycle, "\udc80"):
         with pytest.raises(rowq.EncodeError):
-            task.enqueue(value)
+            task.push(value)
     with pytest.raises(rowq.ArgumentError):
-        task.enqueue(1, 2)
-    for name in [*rowq.EnqueueOptions.__annotations__, "countdown"]:
+        task.push(1, 2)
+    for name in [*rowq.PushOptions.__annotations__, "countdown"]:
         for value in (object(), float("inf"), [[]], "\udc80"):
             with pytest.raises(rowq.Error):
-                task.using(**{name: value}).enqueue()
+                task.using(**{name: value}).push()
     for call in (
         lambda: task.using(due_at=datetime.now()),
-        lambda: task.using(priority=2**70).enqueue(),
-        lambda: app.enqueue_many([task]),
-        lambda: app.enqueue_many([task.using(unique_key="k").prepare(), task.prepare()]),
+        lambda: task.using(priority=2**70).push(),
+        lambda: app.push_many([task]),
+        lambda: app.push_many([task.using(unique_key="k").prepare(), task.prepare()]),
         lambda: app.schedule("s", task.prepare(), cron="61 * * * *"),
         lambda: app.task(print, kind="task"),
         lambda: app.task(retries=3),
@@ -187,8 +187,8 @@ def test_timeouts_and_cancellations_interrupt_a_task(app, is_async):
         rowq.current_job().set_progress(0.5, "half")
         await asyncio.Event().wait()
 
-    limited = app.task(wait if is_async else spin, kind="a", timeout=0.05, max_attempts=1).enqueue()
-    endless = app.task(wait if is_async else spin, kind="b").enqueue()
+    limited = app.task(wait if is_async else spin, kind="a", timeout=0.05, max_attempts=1).push()
+    endless = app.task(wait if is_async else spin, kind="b").push()
     with rowq.Worker(app):
         eventually(lambda: endless.show().progress == (0.5, "half"))
         assert endless.cancel()
@@ -208,7 +208,7 @@ def test_a_retry_waits_for_the_threads_of_a_cancelled_coroutine(app):
     async def task():
         await asyncio.to_thread(work)
 
-    task.enqueue()
+    task.push()
     drain(app)
     assert seen == ["start", "end"] * 2
 
@@ -218,7 +218,7 @@ def test_a_decorator_may_add_arguments_and_hide_a_coroutine(app):
         return [database, text, rowq.current_job().attempt]
 
     wrapped = functools.wraps(query)(lambda *args: query("db", *args))
-    job = app.task(wrapped, keep_result=True).enqueue("x")
+    job = app.task(wrapped, keep_result=True).push("x")
     drain(app)
     assert job.result(0) == ["db", "x", 1]
 
@@ -247,10 +247,8 @@ def test_groups_and_dependencies(app):
         lambda: sum(one.get() for one in rowq.current_job().parents()), keep_result=True
     )
     with app.group("squares") as group:
-        app.enqueue_many(
-            square.using(group=group, unique_key=str(n)).prepare(n) for n in (1, 2, 2, 3)
-        )
-    last = total.using(after=[total.using(after_group=group).enqueue()]).enqueue()
+        app.push_many(square.using(group=group, unique_key=str(n)).prepare(n) for n in (1, 2, 2, 3))
+    last = total.using(after=[total.using(after_group=group).push()]).push()
     with pytest.raises(rowq.WaitTimeoutError):
         last.result(0.01)
     with rowq.Worker(app):
@@ -271,12 +269,12 @@ def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
     def parent():
         job = rowq.current_job()
         job.step("first", calls.append, "once")
-        children = job.enqueue("children", [child.prepare(n) for n in (1, 2)])
+        children = job.push("children", [child.prepare(n) for n in (1, 2)])
         with contextlib.suppress(BaseException):
             job.sleep("a month", timedelta(days=30))
         doubled = [one.get() for one in job.wait_for(children)]
         if job.attempt == 1:
-            raise rowq.Retry(5)
+            raise rowq.RetryAfter(5)
         with pytest.raises(rowq.ConfigError):
             job.step("outer", job.sleep, "inner", 1)
         with pytest.raises(rowq.WaitTimeoutError):
@@ -284,13 +282,13 @@ def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
         return [*doubled, job.wait_for_event("approved", 60), job.attempt]
 
     queue = rowq_queue(app, url)
-    job = parent.enqueue()
+    job = parent.push()
     queue.run(timeout=SOON)
     assert job.show().state == "waiting"
     assert app.send_event("approved", {"by": "ada"})
     queue.run(timeout=SOON)
     assert job.result(0) == [2, 4, {"by": "ada"}, 2]
-    assert calls == ["once"] and len(queue.enqueued(child)) == 2
+    assert calls == ["once"] and len(queue.pushed(child)) == 2
 
 
 def test_the_fixture_asserts_on_pushes_and_skips_delays(app, rowq_queue, tmp_path):
@@ -298,15 +296,15 @@ def test_the_fixture_asserts_on_pushes_and_skips_delays(app, rowq_queue, tmp_pat
     invert = app.task(lambda n: order.append(1 / n))
     queue = rowq_queue(app)
     for n, days in ((1, 9), (2, 3), (4, 0)):
-        invert.using(delay=timedelta(days=days)).enqueue(n)
-    queue.assert_enqueued(invert, n=2)
+        invert.using(delay=timedelta(days=days)).push(n)
+    queue.assert_pushed(invert, n=2)
     with pytest.raises(AssertionError):
-        queue.assert_enqueued(invert, 3)
+        queue.assert_pushed(invert, 3)
     queue.run(skip_delays=False)
     assert order == [0.25]
     queue.run()
     assert order == [0.25, 0.5, 1]
-    job = invert.enqueue(0)
+    job = invert.push(0)
     with pytest.raises(ZeroDivisionError):
         queue.run()
     queue.run(raise_errors=False)

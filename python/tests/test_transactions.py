@@ -1,4 +1,4 @@
-"""Every client enqueues in its own transaction, on each database that it supports."""
+"""Every client pushes in its own transaction, on each database that it supports."""
 
 import asyncio
 import contextlib
@@ -90,7 +90,7 @@ async def connected(url, driver, autocommit=False):
 
 
 def sender(app, driver):
-    return app.aenqueue_many if "async" in driver or "aio" in driver else app.enqueue_many
+    return app.apush_many if "async" in driver or "aio" in driver else app.push_many
 
 
 async def push_all_sorts(app, connection, driver):
@@ -119,7 +119,7 @@ async def push_all_sorts(app, connection, driver):
     assert outcomes == ["inserted", "duplicate", "replaced", "duplicate", "inserted", "duplicate"]
     with pytest.raises(rowq.NotFoundError):
         await push(after=[10**9])
-    prefix, group = "a" * (send == app.aenqueue_many), app.group("g", connection=connection)
+    prefix, group = "a" * (send == app.apush_many), app.group("g", connection=connection)
     for method in ("open", "close"):
         await ready(getattr(group, prefix + method)())
     for is_first in (True, False):
@@ -150,7 +150,7 @@ def test_rollback_and_commit(app, url, driver):
                 await ready(getattr(transaction, ending)())
                 assert count() == (jobs or 0)
         assert (plain.show().arguments, plain.show().due_at) == ({"text": TEXT}, due_at)
-        assert app.external("task").using(unique_key=TEXT).enqueue().outcome == "duplicate"
+        assert app.external("task").using(unique_key=TEXT).push().outcome == "duplicate"
 
     asyncio.run(main())
 
@@ -174,7 +174,7 @@ def test_the_first_push_may_come_while_sqlite_is_locked(app):
             asyncio.run(push_all_sorts(app, connection, "sqlite3"))
             end()
         connection.execute("INSERT INTO orders VALUES (2)")
-        app.external("task").using(connection=connection, unique_key="later").enqueue()
+        app.external("task").using(connection=connection, unique_key="later").push()
         connection.commit()
     assert count() == 8
 
@@ -186,11 +186,11 @@ def test_a_cancelled_push_leaves_its_connection_usable(app, url, driver):
 
     async def main():
         async with connected(url, "psycopg") as holder, connected(url, driver, True) as waiter:
-            task.using(connection=holder).enqueue()
+            task.using(connection=holder).push()
             with pytest.raises(TimeoutError):
-                await asyncio.wait_for(task.using(connection=waiter).aenqueue(), 0.3)
+                await asyncio.wait_for(task.using(connection=waiter).apush(), 0.3)
             holder.rollback()
-            assert (await task.using(connection=waiter).aenqueue()).outcome == "inserted"
+            assert (await task.using(connection=waiter).apush()).outcome == "inserted"
             assert count() == 1
 
     asyncio.run(main())
@@ -208,27 +208,27 @@ def test_a_wrong_connection_is_refused(app, url):
                 sqlalchemy.create_engine("sqlite://"),
             ):
                 with pytest.raises(rowq.ConfigError):
-                    app.external("task").using(connection=wrong).enqueue()
+                    app.external("task").using(connection=wrong).push()
 
     asyncio.run(main())
 
 
 def test_another_sqlite_file_is_refused(app):
     with contextlib.closing(sqlite3.connect("shop.db")) as other, pytest.raises(rowq.ConfigError):
-        app.external("task").using(connection=other).enqueue()
+        app.external("task").using(connection=other).push()
 
 
 @pytest.mark.parametrize(
     "options", [{"keep_result": True}, {"unique_key": "k", "on_conflict": "replace"}]
 )
 def test_a_push_in_a_deferred_transaction_waits_for_another_writer(app, options):
-    app.external("task").enqueue()
+    app.external("task").push()
     writer, own = (sqlite3.connect("rowq.db", 60, check_same_thread=False) for _ in "12")
     with contextlib.closing(writer), contextlib.closing(own):
         writer.execute("DELETE FROM rowq_jobs")
         own.execute("BEGIN")
         (committing := threading.Timer(0.3, writer.commit)).start()
         try:
-            app.external("task").using(connection=own, **options).enqueue()
+            app.external("task").using(connection=own, **options).push()
         finally:
             committing.join()

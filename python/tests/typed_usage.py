@@ -19,12 +19,12 @@ async def fetch(url: str) -> list[str]:
 
 async def usage(job: rowq.Delivery) -> None:
     assert_type(add(1), int)
-    assert_type(add.using(delay=3).enqueue(1, b=2).result(), int)
-    assert_type(await (await fetch.aenqueue("x")).aresult(), list[str])
-    assert_type(app.enqueue_many([fetch.prepare("x")]), list[rowq.Job[list[str]]])
+    assert_type(add.using(delay=3).push(1, b=2).result(), int)
+    assert_type(await (await fetch.apush("x")).aresult(), list[str])
+    assert_type(app.push_many([fetch.prepare("x")]), list[rowq.Job[list[str]]])
     assert_type(job.step("sum", add, 1), int)
-    assert_type((await job.await_for(await job.aenqueue("x", [add.prepare(1)])))[0].get(), int)
-    assert_type(await add.enqueue(1).acancel(), bool)
-    add.enqueue("1")  # type: ignore[arg-type]
+    assert_type((await job.await_for(await job.apush("x", [add.prepare(1)])))[0].get(), int)
+    assert_type(await add.push(1).acancel(), bool)
+    add.push("1")  # type: ignore[arg-type]
     add.using(countdown=3)  # type: ignore[call-arg]
-    fetch.enqueue()  # type: ignore[call-overload]
+    fetch.push()  # type: ignore[call-overload]

@@ -35,7 +35,7 @@ app = FastAPI(lifespan=lifespan)
 async def sign_up(email: str) -> dict[str, object]:
     try:
         async with engine.begin() as connection:
-            job = await welcome.using(connection=connection).aenqueue(email)
+            job = await welcome.using(connection=connection).apush(email)
             await connection.execute(text("INSERT INTO users VALUES (:email)"), {"email": email})
     except IntegrityError:
         raise HTTPException(409, "this address is taken") from None

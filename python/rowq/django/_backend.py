@@ -86,7 +86,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
             enqueued_at=_now(), priority=int(task.priority), run_after=due_at and due_at.isoformat()
         )
         own = self._app._handlers[task.module_path].task
-        job = own.using(queue=task.queue_name, priority=-call["priority"], due_at=due_at).enqueue(
+        job = own.using(queue=task.queue_name, priority=-call["priority"], due_at=due_at).push(
             **call
         )
         result = self._result(task, job.id, TaskResultStatus.READY, call)

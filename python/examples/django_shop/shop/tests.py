@@ -5,7 +5,7 @@ from rowq.testing import TestQueue
 from shop.tasks import sign_up
 
 
-class Enqueuing(TestCase):
+class Pushing(TestCase):
     def test_the_job_is_part_of_the_tests_transaction(self):
         self.assertEqual(sign_up("ada").status, "READY")
 

@@ -3,7 +3,7 @@ MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
-	bench-counts bench-build check check-static check-files check-asan check-tsan \
+	bench-counts bench-build check check-static check-tidy check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
 	wheel test-python test-python-slow test-nats test-relay
@@ -55,14 +55,15 @@ test:  ## build, start the servers and run the fast tests on all databases
 	@ROWQ_TORTURE=4 $(call run,quick,fast)
 
 check:  ## static checks, then the core tests under ASan, UBSan and TSan
-	@tools/stages check-static check-asan check-tsan
+	@tools/stages check-static check-tidy check-asan check-tsan
 
 test-all:  ## everything: .ci/run, then test-rest
 	@.ci/run
 	@ROWQ_REQUIRE=all $(MAKE) test-rest
 
 test-rest:  ## the stages that .ci/run omits
-	@tools/stages test-slow test-python-slow test-relay test-frameworks torture check-asan-slow check-tsan-slow check-files \
+	@tools/stages check-tidy check-tsan test-slow test-python-slow test-relay test-frameworks torture \
+		check-asan-slow check-tsan-slow check-files \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
@@ -180,6 +181,9 @@ check-static:
 	@tools/docs
 	@tools/build quick all rowq_headers
 	@tools/run-tests --build build/quick --check-tiers --list >/dev/null
+
+check-tidy:
+	@tools/setup check
 	@tools/check-tidy --unity
 
 check-files:

@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-browser, check-static, check-asan, check-tsan, docs, test-package, test-rest]
+        target: [test, test-browser, check-static, check-tidy, check-asan, check-tsan, docs, test-package, test-rest]
         exclude:
           - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-rest' || '' }}
           - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-package' || '' }}

@@ -1,4 +1,4 @@
-// Measures the servers' CPU time per job on Citus, with the shards on two and on four data nodes.
+// citus [ROUNDS]: measures the servers' CPU time per job, with the shards on two and on four data nodes.
 // ROWQ_TEST_CITUS names the coordinator as a superuser. All nodes must run on this host.
 #include "support/postgres_database.hpp"
 
@@ -64,7 +64,7 @@ public:
             clients_[i] += (url_.find('?') == std::string::npos ? "?" : "&") +
                            nodes.at(i % static_cast<std::size_t>(data_nodes));
 
-        constexpr int backlog = 200'000, few = 2'000;
+        constexpr int backlog = 200'000, few = 1'000;
         fmt::print(
             "{} data nodes, clients on {}\n", data_nodes,
             through_coordinator ? "the coordinator" : "them");
@@ -138,15 +138,17 @@ private:
 
 } // namespace
 
-int main() try {
+int main(int argc, char** argv) try {
     const char* url = std::getenv("ROWQ_TEST_CITUS");
     if (url == nullptr) throw std::runtime_error("set ROWQ_TEST_CITUS to the coordinator's URL");
     CitusBenchmark benchmark(url);
     fmt::print(
         "Server CPU in microseconds per job: the total, the coordinator, and each data node\n");
-    benchmark.run(0, true);
-    benchmark.run(2, false);
-    benchmark.run(4, false);
+    for (int round = 0; round < (argc > 1 ? std::stoi(argv[1]) : 3); ++round) {
+        benchmark.run(0, true);
+        benchmark.run(2, false);
+        benchmark.run(4, false);
+    }
     benchmark.run(4, true);
 } catch (const std::exception& error) {
     fmt::print(stderr, "citus: {}\n", error.what());

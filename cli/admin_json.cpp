@@ -226,7 +226,7 @@ json AdminJson::of(const JobWorkflow& workflow) const {
     return object;
 }
 
-json AdminJson::of(const JobGroup& group) {
+json AdminJson::of(const GroupStatus& group) {
     return {{"name", group.name},           {"state", group_state(group)},
             {"complete", group.complete()}, {"pending", group.pending},
             {"done", group.done},           {"failed", group.failed}};

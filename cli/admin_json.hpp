@@ -24,7 +24,7 @@ public:
     [[nodiscard]] nlohmann::json of(const Explanation& explanation) const;
     [[nodiscard]] nlohmann::json of(const JobResult& result) const;
     [[nodiscard]] nlohmann::json of(const JobWorkflow& workflow) const;
-    [[nodiscard]] static nlohmann::json of(const JobGroup& group);
+    [[nodiscard]] static nlohmann::json of(const GroupStatus& group);
     [[nodiscard]] static nlohmann::json of(const GroupDetails& details);
     [[nodiscard]] static nlohmann::json of(const GroupCancellation& result);
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.

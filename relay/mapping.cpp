@@ -23,6 +23,7 @@ std::string column_named(const AnyTable& table, std::string_view name) {
 }
 
 std::map<std::string, std::string> headers_of(const Delivery& job) try {
+    if (job.headers() == "{}") return {};
     const auto object = job.headers<nlohmann::json>(); // limits the depth
     if (!object.is_object()) throw std::runtime_error("they are not a JSON object");
     std::map<std::string, std::string> headers;

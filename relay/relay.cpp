@@ -215,6 +215,7 @@ Subscription subscribe(
         .order(mapping->order())
         .workers(4)
         .batch(2'500)
+        .batch_bytes(2U << 20U)
         .max_attempts(unlimited_attempts)
         .backoff(1s, 1min);
 }

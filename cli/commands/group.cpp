@@ -28,7 +28,7 @@ struct GroupArguments {
     JobSelection jobs;
 };
 
-void print_group_table(const std::vector<JobGroup>& groups) {
+void print_group_table(const std::vector<GroupStatus>& groups) {
     std::vector<std::vector<std::string>> cells;
     for (const auto& group : groups)
         cells.push_back(
@@ -133,7 +133,7 @@ public:
     }
 
 private:
-    void report(const JobGroup& group) const {
+    void report(const GroupStatus& group) const {
         if (globals_.json)
             print_json(AdminJson::of(group));
         else if (!globals_.quiet)

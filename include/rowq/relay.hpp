@@ -116,7 +116,7 @@ struct Options {
 ///
 /// @param table In payload mode. Without a payload column, a message holds the row as JSON.
 /// @return Its options, of which order() must be left alone. The defaults differ: 4 workers, batches
-///   of 2,500, unlimited attempts, and a backoff from 1 s to 1 min.
+///   of 2,500 jobs or 2 MiB, unlimited attempts, and a backoff from 1 s to 1 min.
 /// @throws Error `invalid_config` for an invalid template; `schema` if the table reuses ids; otherwise
 ///   as Broker::subscribe() and, because it reads the table's definition, as Admin::info().
 ROWQ_API Subscription

@@ -38,6 +38,7 @@ struct SubscriptionOptions : JobOptions {
     PoolShare pool_share;
     std::optional<std::size_t> max_in_flight;
     std::optional<std::size_t> batch;
+    std::optional<std::size_t> batch_bytes;
     std::chrono::milliseconds batch_wait{0};
     bool sync_settle = false;
     std::optional<std::chrono::milliseconds> lease;
@@ -113,6 +114,17 @@ public:
     /// @param size At least 1. Default: 100.
     Subscription& batch(std::size_t size) {
         options_->batch = size;
+        return *this;
+    }
+
+    /// Also limits a batch by the size of its payloads and headers.
+    ///
+    /// The size is estimated from earlier claims. So the first batch has at most 16 jobs, and a batch
+    /// exceeds the limit if its jobs are larger than those before. A batch always has room for one job.
+    ///
+    /// @param size In bytes. Default: 64 MiB, and no limit for the first batch.
+    Subscription& batch_bytes(std::size_t size) {
+        options_->batch_bytes = size;
         return *this;
     }
 

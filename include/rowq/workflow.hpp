@@ -65,7 +65,7 @@ private:
 };
 
 /// A job group and the number of its members in each state.
-struct JobGroup {
+struct GroupStatus {
     std::string name = {};    ///< unique within its job table
     bool closed = false;      ///< takes members only until it is complete
     bool cancelled = false;   ///< closed by Admin::cancel_group(); nobody may add to it
@@ -151,7 +151,7 @@ public:
     /// @throws Error `not_found` if no result is kept for one of them.
     std::vector<JobResult> await(const std::vector<Id>& jobs) const;
     /// Waits until a job group is complete. @throws Error `not_found` if there is no such group.
-    JobGroup await_group(std::string_view name) const;
+    GroupStatus await_group(std::string_view name) const;
 
     /// Returns the results of the jobs in this job's PushOptions::after, in that order, and then
     /// those of the members of its PushOptions::after_group, in the order of their pushes.
@@ -225,7 +225,7 @@ public:
     void close_group(ClientSession& session, std::string_view name) const;
     /// Returns a group's counts, after waiting up to `timeout` for it to be complete.
     /// @throws Error `not_found` if there is no such group, or it has expired.
-    [[nodiscard]] JobGroup group(
+    [[nodiscard]] GroupStatus group(
         std::string_view name, std::chrono::milliseconds timeout = {},
         std::stop_token stop = {}) const;
     /// Returns the results of all members, in the order of their pushes. Throws like group().

@@ -28,15 +28,15 @@ struct WorkflowNode {
     /// group_state(). "pending", "sent" or "timed_out" for an event, and "pending" or "done" for a
     /// sleep. "missing" if nothing is stored about a job or group.
     std::string state = {};
-    std::string kind = {};              ///< of a job that has one
-    std::optional<JobGroup> group = {}; ///< the counts of a group
+    std::string kind = {};                 ///< of a job that has one
+    std::optional<GroupStatus> group = {}; ///< the counts of a group
 };
 
 /// Returns the enumerator's name, such as "event".
 [[nodiscard]] ROWQ_API std::string_view to_string(WorkflowNode::Type type) noexcept;
 
 /// Returns "open", "closed", "cancelled" or, for any other complete group, "done" or "failed".
-[[nodiscard]] ROWQ_API std::string_view group_state(const JobGroup& group) noexcept;
+[[nodiscard]] ROWQ_API std::string_view group_state(const GroupStatus& group) noexcept;
 
 /// The jobs, groups and events that are nearest to a job or group.
 struct WorkflowGraph {
@@ -81,9 +81,9 @@ struct StepInfo {
 
 /// What the control tables hold about one job.
 struct JobWorkflow {
-    std::optional<JobResult> result = {}; ///< empty if it is not kept
-    bool result_truncated = false;        ///< the result's value is only the beginning
-    std::optional<JobGroup> group = {};   ///< the group of which it is a member
+    std::optional<JobResult> result = {};  ///< empty if it is not kept
+    bool result_truncated = false;         ///< the result's value is only the beginning
+    std::optional<GroupStatus> group = {}; ///< the group of which it is a member
     /// What it waits for, or was waiting for when it died. Those that have ended come last.
     std::vector<JobWait> waits = {};
     std::vector<StepInfo> steps = {}; ///< about the latest 200, oldest first
@@ -93,13 +93,13 @@ struct JobWorkflow {
 
 /// One page of job groups.
 struct GroupPage {
-    std::vector<JobGroup> groups = {}; ///< in name order
-    bool more = false;                 ///< other groups follow
+    std::vector<GroupStatus> groups = {}; ///< in name order
+    bool more = false;                    ///< other groups follow
 };
 
 /// One job group.
 struct GroupDetails {
-    JobGroup group = {}; ///< its state and counts
+    GroupStatus group = {}; ///< its state and counts
     WorkflowGraph graph =
         {}; ///< its callbacks and some members, preferably those that are not done
 };

@@ -97,7 +97,7 @@ nb::object to_python(const JobResult& one) {
         one.id, to_string(one.state), to_bytes(one.value), to_str(one.error),
         to_number(one.ended_at));
 }
-nb::object to_python(const JobGroup& one) {
+nb::object to_python(const GroupStatus& one) {
     return nb::make_tuple(one.closed, one.cancelled, one.pending, one.done, one.failed);
 }
 nb::object to_python(const PushResult& one) {

@@ -91,7 +91,9 @@ void request_and_wait(
 }
 
 // Whether a job that has ended was cancelled, as far as the table's columns can tell.
-bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& id) {
+bool was_cancelled(const JobTables& tables, sql::JobView view, const Id& id, Bucket bucket) {
+    if (view.t.table.bucketed())
+        view.t.in_bucket = view.t.equals(Role::bucket, std::to_string(bucket));
     const auto jobs = read_job_infos(tables, view, {.ids = {id}}, 0);
     if (jobs.empty()) return false;
     const JobInfo& job = jobs.begin()->second;
@@ -121,7 +123,8 @@ CancelResult cancel_job(
     // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
     request_and_wait(target, canceller, effect, {&job, 1}, wait);
     const auto result = job.result;
-    if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
+    if (result == CancelResult::finished &&
+        was_cancelled(tables, view, job.id, canceller.bucket_of(*id).value()))
         return CancelResult::cancelled;
     if (result != CancelResult::not_found) return result;
     return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;

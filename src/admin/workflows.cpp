@@ -226,7 +226,7 @@ void WorkflowReader::count_members(Node& group) {
     constexpr std::size_t large_sample = 20'000;
     const auto& statements = store_.statements();
     const auto own = group.promise.value().state;
-    JobGroup counts{group.shown.name, own != pending, own == cancelled};
+    GroupStatus counts{group.shown.name, own != pending, own == cancelled};
     const auto count_of = [&](ResultState state) -> std::int64_t& {
         return state == pending ? counts.pending : state == done ? counts.done : counts.failed;
     };
@@ -383,7 +383,7 @@ std::string_view to_string(WorkflowGraph::Relation relation) noexcept {
     return std::array{"after", "await", "member"}[static_cast<std::size_t>(relation)];
 }
 
-std::string_view group_state(const JobGroup& group) noexcept {
+std::string_view group_state(const GroupStatus& group) noexcept {
     if (group.cancelled) return "cancelled";
     if (group.complete()) return group.succeeded() ? "done" : "failed";
     return group.closed ? "closed" : "open";

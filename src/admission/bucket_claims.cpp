@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t jobs_per_bucket_search = 100;
 // How long busy buckets can keep a job in another bucket from being found.
-constexpr auto bucket_search_interval = 250ms;
+constexpr auto bucket_search_interval = 500ms;
 // How often a worker on a data node that has no jobs may search the other nodes.
 constexpr auto foreign_search_interval = 500ms;
 
@@ -168,9 +168,7 @@ bool BucketClaims::search_node(
     const Node& node, std::vector<Bucket> buckets, const claim::Scope& scope) try {
     const auto& statement = queue_.plan.due_buckets.value();
     auto inputs = queue_.inputs(scope);
-    std::vector<Id> listed;
-    for (const Bucket bucket : buckets) listed.emplace_back(std::int64_t{bucket});
-    inputs.ids = queue_.dialect.list_of(listed);
+    inputs.ids = query::bucket_list(buckets);
     inputs.limit = jobs_per_bucket_search;
     std::vector<query::ClaimedRow> jobs;
     const std::array calls{query::bind(statement, inputs)};
@@ -178,9 +176,15 @@ bool BucketClaims::search_node(
         queue_.gate->run([&] { return queue_.read(buckets.front(), claim::claim_limits, calls); });
     query::append_claimed(jobs, statement, std::move(found.front()));
     for (const auto& job : jobs) rotation_.add({&job.content.bucket, 1});
-    visits_[node.name].takeover.observe(
+    auto& visit = visits_[node.name];
+    visit.takeover.observe(
         jobs.empty() ? std::nullopt : std::optional(jobs.front().content.id), Time::clock::now());
-    return jobs.size() < jobs_per_bucket_search;
+    // Two full searches in a row show a wide backlog. A claim in each bucket then costs less than
+    // more searches, which may each find only one.
+    const bool is_full = jobs.size() == jobs_per_bucket_search;
+    if (is_full && visit.was_full) rotation_.add(buckets);
+    visit.was_full = is_full && !visit.was_full;
+    return !visit.was_full;
 } catch (const Error& error) {
     if (concerns_whole_table(error, buckets.front())) throw;
     if (!error.connection_lost()) rotation_.add(buckets); // their claims show which of them fails

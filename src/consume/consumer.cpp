@@ -89,6 +89,9 @@ SchedulerConfig scheduler_config(
         .workers = worker_count(options),
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
+        .batch_bytes = options.batch_bytes,
+        // Citus plans every statement again, which costs as much as claiming 150 jobs.
+        .max_window = PrefetchWindow::max_jobs * (queue.table.bucketed() ? 4 : 1),
         .max_prefetch = claims.max_prefetch(),
         .max_concurrent_claims =
             claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),

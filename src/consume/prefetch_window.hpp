@@ -21,7 +21,8 @@ public:
     static constexpr std::size_t max_bytes = 16U << 20U;
     static constexpr std::size_t max_claim_bytes = 64U << 20U;
 
-    explicit PrefetchWindow(std::size_t workers) noexcept : workers_(workers) {}
+    explicit PrefetchWindow(std::size_t workers, std::size_t max_size = max_jobs) noexcept
+        : workers_(workers), max_size_(max_size) {}
 
     void record_run(std::chrono::nanoseconds time) noexcept {
         samples_ = std::min(samples_ + 1, 8);
@@ -41,16 +42,16 @@ public:
         row_bytes_ = std::max({bytes / rows, row_bytes_ / 2, std::size_t{1}});
         max_claim_ = std::max(max_claim_, rows * growth);
         allowed_ =
-            std::min({max_jobs, max_bytes / row_bytes_, std::max(workers_, allowed_) * growth});
+            std::min({max_size_, max_bytes / row_bytes_, std::max(workers_, allowed_) * growth});
     }
 
     // The maximum number of jobs per claim, however many workers are free. It starts low, because
     // the row size is not known yet.
-    [[nodiscard]] std::size_t max_claim() const noexcept {
-        return std::min(max_claim_, jobs_that_fit());
+    [[nodiscard]] std::size_t max_claim(std::size_t bytes = max_claim_bytes) const noexcept {
+        return std::min(max_claim_, jobs_that_fit(bytes));
     }
-    [[nodiscard]] std::size_t jobs_that_fit() const noexcept {
-        return std::max(max_claim_bytes / row_bytes_, std::size_t{1});
+    [[nodiscard]] std::size_t jobs_that_fit(std::size_t bytes = max_claim_bytes) const noexcept {
+        return std::max(bytes / row_bytes_, std::size_t{1});
     }
 
     // Resets the window after prefetched jobs had to be released.
@@ -84,6 +85,7 @@ private:
     }
 
     std::size_t workers_;
+    std::size_t max_size_;
     std::chrono::nanoseconds claim_time_{0}; // an exponential moving average
     // The mean of the first eight samples, then an exponential moving average.
     std::chrono::nanoseconds mean_run_time_{0};

@@ -7,6 +7,7 @@ namespace {
 using Prefetch = admission::Terms::Prefetch;
 
 // Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
+// One batch never stops them, so that its settlement and the next claim can overlap.
 constexpr std::size_t max_settling = 2'000;
 
 // Once this many jobs wait for an earlier job with the same partition key, a claim asks for at most
@@ -33,7 +34,7 @@ Scheduler::Scheduler(const SchedulerConfig& config, Time now)
     : config_(config),
       jobs_(config.has_partition_keys),
       pacer_(config.poll_interval, config.has_partition_keys ? 1 : config.max_concurrent_claims),
-      prefetch_(config.workers),
+      prefetch_(config.workers, config.max_window),
       poison_(config.poison, now),
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
@@ -137,9 +138,11 @@ std::size_t Scheduler::prefetch_target() const noexcept {
 
 // How many jobs the next claim may ask for.
 std::size_t Scheduler::claim_budget() const noexcept {
-    if (jobs_.count(DeliveryPhase::settling) >= max_settling) return 0;
-    const std::size_t task_size =
-        std::min({next_batch_size_, prefetch_.jobs_that_fit(), terms_.max_claim});
+    const std::size_t settling = jobs_.count(DeliveryPhase::settling);
+    if (settling >= max_settling && settling > config_.batch_size) return 0;
+    const std::size_t fitting =
+        config_.batch_bytes ? prefetch_.max_claim(*config_.batch_bytes) : prefetch_.jobs_that_fit();
+    const std::size_t task_size = std::min({next_batch_size_, fitting, terms_.max_claim});
     if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? task_size : 0;
     const std::size_t supply = jobs_.ready_tasks() + claims_;
     if (batches() || !prefetches()) return supply < startable_tasks() ? task_size : 0;

@@ -25,6 +25,8 @@ struct SchedulerConfig {
     // Ignored if batch_size > 1. Empty: one job per worker, plus the prefetch window.
     std::optional<std::size_t> max_in_flight = {};
     std::size_t batch_size = 1;
+    std::optional<std::size_t> batch_bytes = {};
+    std::size_t max_window = PrefetchWindow::max_jobs;
     // 0: each job holds a connection until it is settled, and nothing is prefetched.
     std::size_t max_prefetch = 0;
     std::size_t max_concurrent_claims = 1;

@@ -57,20 +57,33 @@ QueueCanceller::QueueCanceller(
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
-      canceller_(queue.database, view_, effect, limits) {}
+      canceller_(queue.database, view_, effect, limits, queue.shards) {}
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-    db::RunOptions limits)
+    db::RunOptions limits, std::shared_ptr<query::ShardMap> shards)
     : database_(database),
       t_(view.t),
       effect_(effect),
       limits_(limits),
-      statements_(sql::cancel_statements(view, effect)) {}
+      statements_(sql::cancel_statements(view, effect)),
+      shards_(std::move(shards)) {
+    if (!shards_ && t_.table.bucketed())
+        shards_ = std::make_shared<query::ShardMap>(database, t_.table);
+}
+
+std::optional<Bucket> JobCanceller::bucket_of(const Id& id) const {
+    if (!shards_) return Bucket{0};
+    auto& bucket = buckets_[id];
+    if (!bucket) bucket = shards_->bucket_of(id, limits_);
+    return bucket;
+}
 
 JobCanceller::Attempt JobCanceller::look(
     const Id& id, std::int64_t fingerprint, Timestamp now) const {
-    const auto find = query::bind(statements_.find, {.now = now, .id = id});
+    const auto bucket = bucket_of(id);
+    if (!bucket) return {CancelResult::not_found};
+    const auto find = query::bind(statements_.find, {.now = now, .id = id, .bucket = *bucket});
     return examine(database_.read({&find, 1}, limits_).front(), fingerprint);
 }
 
@@ -87,16 +100,18 @@ JobCanceller::Attempt JobCanceller::attempt(
     const Id& id, std::int64_t fingerprint, Timestamp now, const claim::Effects& effects) const {
     const auto failure = query::failure_record(
         t_.table, sql::failure_limits(t_), {.time = now, .message = cancelled_message});
-    const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
     auto job = look(id, fingerprint, now);
     const auto expected = job.result;
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
+    query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
+    const Bucket bucket = bucket_of(id).value();
+    inputs.bucket = bucket;
     ClaimGuard guard(database_, t_);
     bool changed = false;
     const auto change = [&](db::Transaction& transaction) {
-        if (t_.table.bucketed() && !effects.empty())
-            query::require_two_phase_commit(query::run_in(transaction), t_, all_buckets.front());
+        if (shards_ && !effects.empty())
+            shards_->require_two_phase_commit(query::run_in(transaction), bucket);
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
@@ -106,10 +121,7 @@ JobCanceller::Attempt JobCanceller::attempt(
         return transaction.finish(changed ? claim::effect_calls(effects) : std::vector<db::Call>());
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
-    const bool unchanged = job.result == expected && !changed;
-    if (unchanged && t_.table.bucketed())
-        job.result = CancelResult::requested;
-    else if (unchanged)
+    if (job.result == expected && !changed)
         throw Error(
             ErrorCode::database,
             "the database ignored the change to the job; check for a policy, trigger, rule or view")

@@ -20,7 +20,7 @@ class JobCanceller {
 public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-        db::RunOptions limits);
+        db::RunOptions limits, std::shared_ptr<query::ShardMap> shards = {});
 
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
@@ -40,6 +40,10 @@ public:
     CancelResult complete(
         const CancelRequest& request, const SharedState& tables, Timestamp now) const;
 
+    // 0 if the table has no buckets, and empty if none has the job. Remembers the answer, so that
+    // later calls need only the job's own node, even once the job is deleted.
+    [[nodiscard]] std::optional<Bucket> bucket_of(const Id& id) const;
+
 private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
 
@@ -48,6 +52,8 @@ private:
     sql::CancelEffect effect_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
+    std::shared_ptr<query::ShardMap> shards_; // null without buckets
+    mutable std::map<Id, std::optional<Bucket>> buckets_;
 };
 
 // A JobCanceller for the jobs of a subscription, whatever its filter.

@@ -13,6 +13,12 @@ namespace rowq::detail::query {
 
 using namespace std::chrono_literals;
 
+std::string bucket_list(std::span<const Bucket> buckets) {
+    std::vector<Id> listed;
+    for (const Bucket bucket : buckets) listed.emplace_back(std::int64_t{bucket});
+    return sql::postgres_dialect().list_of(listed);
+}
+
 ShardMap::ShardMap(
     db::Database& database, TableSpec table, std::chrono::milliseconds timeout,
     std::chrono::milliseconds backoff)
@@ -130,6 +136,24 @@ ShardMap::Node ShardMap::node_for_new_jobs() {
         if (answers || all.size() == 1) return *node;
         all.erase(node);
     }
+}
+
+std::optional<Bucket> ShardMap::bucket_of(const Id& job, const db::RunOptions& limits) {
+    const auto select = sql::select_bucket_of_job({sql::postgres_dialect(), table_});
+    std::optional<Error> failure;
+    for (const auto& node : nodes()) try {
+            Inputs inputs{.id = job};
+            inputs.ids = bucket_list(node.buckets);
+            const auto found = run(this, node.buckets.front(), limits, [&](const auto& adapted) {
+                return database_.read(std::array{query::bind(select, inputs)}, adapted).front();
+            });
+            if (found.rows() > 0)
+                return static_cast<Bucket>(as_integer(found.at(0, 0)).value_or(0));
+        } catch (const Error& error) {
+            failure = error;
+        }
+    if (failure) throw Error(*failure);
+    return std::nullopt;
 }
 
 void ShardMap::require_two_phase_commit(const RunCall& run, Bucket bucket) {

@@ -10,6 +10,9 @@
 
 namespace rowq::detail::query {
 
+// The value of Inputs::ids for a statement on these buckets.
+[[nodiscard]] std::string bucket_list(std::span<const Bucket> buckets);
+
 // Citus routes every statement itself, so a stale map costs time, but never correctness. Without Citus,
 // all buckets are on one local node. Thread safe.
 class ShardMap {
@@ -42,6 +45,10 @@ public:
     // The local node if it stores buckets, or else a random one that has answered within a second. If
     // none answers, any.
     [[nodiscard]] Node node_for_new_jobs();
+
+    // Asks the nodes in turn. Empty if there is no such job. Throws the error of a node only if no
+    // other node has the job.
+    [[nodiscard]] std::optional<Bucket> bucket_of(const Id& job, const db::RunOptions& limits);
 
     // Returns work(limits), with the limits adapted to the bucket's node. If that node is down, throws
     // its failure at once, so that work for other nodes does not wait. A null map just calls `work`.

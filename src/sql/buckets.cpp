@@ -72,6 +72,12 @@ Statement select_due_buckets(const TableSql& t) {
         {Output::bucket, Output::id});
 }
 
+Statement select_bucket_of_job(const TableSql& t) {
+    return t.statement(
+        "SELECT " + t.column(Role::bucket) + " FROM " + t.name +
+        where({in_listed_buckets(t), t.equals(Role::id, Parameter::id)}));
+}
+
 std::string select_nothing_in_bucket(const TableSql& t, Bucket bucket) {
     return fmt::format(
         "{} AND {} = {}", select_nothing_in_all_buckets(t), t.column(Role::bucket), bucket);

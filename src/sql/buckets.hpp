@@ -23,6 +23,8 @@ namespace rowq::detail::sql {
 
 // Selects the bucket and id of the first `limit` claimable jobs in the buckets that `ids` lists.
 [[nodiscard]] Statement select_due_buckets(const TableSql& t);
+// Selects the bucket of the job `id`, if that is one of those that `ids` lists.
+[[nodiscard]] Statement select_bucket_of_job(const TableSql& t);
 // Reads no row, but waits for a locked shard, and fails if a data node is down.
 [[nodiscard]] std::string select_nothing_in_all_buckets(const TableSql& t);
 [[nodiscard]] std::string select_nothing_in_bucket(const TableSql& t, Bucket bucket);

@@ -43,8 +43,9 @@ Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
 CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     const TableSql& t = view.t;
     const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
-    const Sql row =
-        where({t.equals(Role::id, Parameter::id), filter.empty() ? filter : filter + " IS TRUE"});
+    const Sql row = where(
+        {for_one_bucket(t).in_bucket, t.equals(Role::id, Parameter::id),
+         filter.empty() ? filter : filter + " IS TRUE"});
     const Sql unleased = has_no_active_lease(t);
     const Sql columns = separated(
         {t.id, job_state(view),
@@ -54,13 +55,6 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
          queue_of_job(t)},
         ", ");
     const Sql find = "SELECT " + columns + " FROM " + t.name + row;
-    if (t.table.bucketed()) {
-        const Sql unchanged =
-            conjunction({unleased, effect == CancelEffect::remove ? Sql() : is_pending(t)});
-        return {
-            t.statement(find), t.statement(find),
-            t.statement(cancel_change(t, effect) + row + " AND (" + unchanged + ") IS TRUE")};
-    }
     return {
         t.statement(find), t.statement(find + t.lock_or_skip(row_change(effect))),
         t.statement(cancel_change(t, effect) + row)};

@@ -21,14 +21,12 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 // The change as the settlement of the worker that holds the job.
 [[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);
 
-// Statements on the job Parameter::id.
+// Statements on the job Parameter::id, in Parameter::bucket if the table has buckets.
 struct CancelStatements {
     // Selects the job's id, its JobState, whether it has an active lease, its created_at, the
     // beginning of its payload and its queue.
     Statement find;
     Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
-    // On a table with buckets, `lock` takes no lock. `change` then skips a job that has been claimed
-    // or finished meanwhile.
     Statement change;
 };
 [[nodiscard]] CancelStatements cancel_statements(const JobView& view, CancelEffect effect);

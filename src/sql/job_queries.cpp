@@ -103,7 +103,9 @@ Statement select_jobs(
     const Sql condition = matches_filter(view, others);
     return t.statement(
         "SELECT " + separated(columns, ", ") + " FROM " + t.name +
-        where({id_among(t, filter.ids), condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
+        where(
+            {t.in_bucket, id_among(t, filter.ids),
+             condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
 }
 
 Statement select_job_counts(

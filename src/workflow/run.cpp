@@ -427,7 +427,7 @@ std::vector<JobResult> Run::await(const std::vector<Id>& jobs) {
     }
 }
 
-JobGroup Run::await_group(const std::string& name) {
+GroupStatus Run::await_group(const std::string& name) {
     begin_wait();
     store_.check_name("a job group", name);
     for (;;) {

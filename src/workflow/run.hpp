@@ -40,7 +40,7 @@ public:
     std::optional<std::string> wait_for_event(
         std::string_view name, std::optional<std::chrono::milliseconds> timeout);
     std::vector<JobResult> await(const std::vector<Id>& jobs);
-    JobGroup await_group(const std::string& name);
+    GroupStatus await_group(const std::string& name);
 
 private:
     using StepValue = std::optional<std::string>;

@@ -452,7 +452,7 @@ std::vector<JobResult> Store::group_results(const std::string& name) {
     return all;
 }
 
-JobGroup Store::group(const std::string& name) {
+GroupStatus Store::group(const std::string& name) {
     using enum ResultState;
     const auto key = scope::of(scope::group, name);
     const auto own = stored({key}, false);
@@ -461,7 +461,7 @@ JobGroup Store::group(const std::string& name) {
     auto sample = WorkflowSql::read_promises(
         read(statements().sample_members(name, std::array{pending, dead, cancelled}, page_size)));
     if (reconcile(sample)) static_cast<void>(member_in_the_way(name));
-    JobGroup found{name, own.front().state != pending, own.front().state == cancelled};
+    GroupStatus found{name, own.front().state != pending, own.front().state == cancelled};
     const auto counts = read(statements().count_members(name));
     for (std::size_t i = 0; i < counts.rows(); ++i) {
         const auto state = static_cast<ResultState>(as_integer(counts.at(i, 0)).value_or(0));

@@ -147,7 +147,7 @@ public:
     // These three throw `not_found`.
     [[nodiscard]] std::vector<JobResult> results(const Names& scopes);
     [[nodiscard]] std::vector<JobResult> group_results(const std::string& name);
-    [[nodiscard]] JobGroup group(const std::string& name);
+    [[nodiscard]] GroupStatus group(const std::string& name);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_group(const std::string& name);
     [[nodiscard]] Effects close_group(const std::string& name, ResultState state);

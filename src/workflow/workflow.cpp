@@ -289,7 +289,7 @@ std::optional<std::string> Workflow::wait_for_event(
 std::vector<JobResult> Workflow::await(const std::vector<Id>& jobs) const {
     return run_->await(jobs);
 }
-JobGroup Workflow::await_group(std::string_view name) const {
+GroupStatus Workflow::await_group(std::string_view name) const {
     return run_->await_group(std::string(name));
 }
 std::vector<JobResult> Workflow::parents() const { return run_->parents(); }
@@ -355,7 +355,7 @@ void WorkflowClient::close_group(ClientSession& session, std::string_view name) 
     detail::workflow::close_group(store_, {.client = &session}, std::string(name));
 }
 
-JobGroup WorkflowClient::group(
+GroupStatus WorkflowClient::group(
     std::string_view name, std::chrono::milliseconds timeout, std::stop_token stop) const {
     using namespace detail::workflow;
     store_->check_name("a job group", name);

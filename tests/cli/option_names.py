@@ -21,7 +21,7 @@ NAMES = {
         # In C++, these are arguments or part of the handler.
         "cli toml": """all_queues ca_file db exec headers kind listen log_format password_command post
             queue row_json secret_file table with_parents""",
-        "c++": """clock dialect max_workers middleware observer on_decode_error on_failure password
+        "c++": """batch_bytes clock dialect max_workers middleware observer on_decode_error on_failure password
             readiness_check use_control_tables""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
         "toml": """backlog_refresh cwd db_env defaults env limit relay retry_statuses route schedule

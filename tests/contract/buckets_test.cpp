@@ -473,6 +473,8 @@ TEST_P(BucketsOnCitus, a_locked_shard_holds_up_no_other) {
 }
 
 TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_named) {
+    Broker coordinator = broker();
+    migrate(coordinator, {.table = "jobs"});
     const auto user = session().one("SELECT current_schema");
     session().run("CREATE ROLE " + user + " SUPERUSER LOGIN");
     const auto url = database().url() + "&user=" + user;
@@ -486,6 +488,23 @@ TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_
         Broker broker(url);
         const auto message = Admin(broker, jobs()).doctor().findings.at(0).message;
         EXPECT_NE(message.find(node->one("SHOW port")), std::string::npos) << message;
+        add(3, "8", "other");
+        const auto ids = session().column("SELECT id FROM jobs WHERE queue = 'other' ORDER BY id");
+        std::atomic<int> started = 0;
+        const auto wait = [&](const std::string&, const Delivery& job) {
+            ++started;
+            EXPECT_TRUE(eventually([&] { return job.stop_token().stop_requested(); }));
+            return retry();
+        };
+        broker.subscribe(jobs(), "other", wait).workers(2);
+        broker.start();
+        EXPECT_TRUE(eventually([&] { return started == 2; }));
+        const Admin admin(broker, jobs());
+        EXPECT_EQ(admin.cancel(ids[2], 20s), CancelResult::cancelled);
+        EXPECT_EQ(admin.cancel(ids[0], 20s), CancelResult::cancelled);
+        EXPECT_EQ(admin.delete_job(ids[1], 20s), CancelResult::deleted);
+        EXPECT_THROW(static_cast<void>(admin.cancel(ids[1])), Error); // it might be on that node
+        session().run("DELETE FROM jobs WHERE queue = 'other'");
         node->run("ALTER ROLE " + user + " LOGIN");
     });
     session().run("DROP ROLE " + user);

@@ -81,13 +81,20 @@ protected:
 };
 
 TEST_P(Relaying, publishes_keys_side_by_side_from_one_claim) {
-    for (int key = 0; key < 50; ++key) push(std::to_string(key), {"x", "x", "y"});
+    for (int key = 0; key < 5; ++key) push(std::to_string(key), {"x", "x", "y"});
     subscribe().workers(1).drain();
     worker->run();
     for (const auto& [key, payloads] : stored) EXPECT_EQ(payloads, "xxy");
-    EXPECT_EQ(ids.size(), 150U);
+    EXPECT_EQ(ids.size(), 15U);
     EXPECT_EQ(rounds, 3);
     EXPECT_EQ(recorder->count(Event::Kind::claimed), 1U);
+}
+
+TEST_P(Relaying, takes_few_large_events_at_a_time) {
+    push("a", std::vector(46, std::string(200'000, 'x')));
+    drain();
+    EXPECT_EQ(ids.size(), 46U);
+    EXPECT_EQ(recorder->count(Event::Kind::claimed), 4U); // 16, then the 10 that fit into 2 MiB
 }
 
 TEST_P(Relaying, finds_the_rejected_message_and_blocks_only_its_key) {

@@ -141,7 +141,7 @@ private:
     void add_delay();
     void add_waits();
     void add_wait(const JobWait& wait);
-    void add_group_wait(const JobGroup& group);
+    void add_group_wait(const GroupStatus& group);
     void add_pause();
     void add_limit(const ReachedLimit& reached);
     void add_table_locks();
@@ -632,7 +632,7 @@ void ReasonList::add_wait(const JobWait& wait) {
          known_facts({{"event", target.name}, {"until", until}})});
 }
 
-void ReasonList::add_group_wait(const JobGroup& group) {
+void ReasonList::add_group_wait(const GroupStatus& group) {
     const auto name = shell_operand(group.name);
     reasons_.push_back(
         {"waiting_for_group",

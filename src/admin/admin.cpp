@@ -91,10 +91,8 @@ void request_and_wait(
 }
 
 // Whether a job that has ended was cancelled, as far as the table's columns can tell.
-bool was_cancelled(const JobTables& tables, sql::JobView view, const Id& id, Bucket bucket) {
-    if (view.t.table.bucketed())
-        view.t.in_bucket = view.t.equals(Role::bucket, std::to_string(bucket));
-    const auto jobs = read_job_infos(tables, view, {.ids = {id}}, 0);
+bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& id) {
+    const auto jobs = read_job_infos(tables, tables.narrowed_to(id, view), {.ids = {id}}, 0);
     if (jobs.empty()) return false;
     const JobInfo& job = jobs.begin()->second;
     if (!view.t.table.records_failures()) return job.state == JobState::dead;
@@ -123,8 +121,7 @@ CancelResult cancel_job(
     // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
     request_and_wait(target, canceller, effect, {&job, 1}, wait);
     const auto result = job.result;
-    if (result == CancelResult::finished &&
-        was_cancelled(tables, view, job.id, canceller.bucket_of(*id).value()))
+    if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
         return CancelResult::cancelled;
     if (result != CancelResult::not_found) return result;
     return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;

@@ -3,6 +3,7 @@
 #include "base/value_conversions.hpp"
 #include "preflight/topology.hpp"
 #include "query/bind.hpp"
+#include "query/shard_map.hpp"
 
 #include <fmt/format.h>
 
@@ -120,6 +121,15 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
     if (ids.empty()) return std::nullopt;
     filter.ids.assign(ids.begin(), ids.end());
     return filter;
+}
+
+sql::JobView JobTables::narrowed_to(const Id& job, sql::JobView view) const {
+    if (!view.t.table.bucketed()) return view;
+    auto& database = target_.database;
+    query::ShardMap shards(database, view.t.table);
+    if (const auto bucket = shards.bucket_of(job, database.lock_limits(default_lock_timeout)))
+        view.t.in_bucket = view.t.equals(Role::bucket, std::to_string(*bucket));
+    return view;
 }
 
 db::Result JobTables::read(const sql::Statement& statement) const {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t jobs_per_bucket_search = 100;
 // How long busy buckets can keep a job in another bucket from being found.
 constexpr auto bucket_search_interval = 500ms;
-// How often a worker on a data node that has no jobs may search the other nodes.
+// How often a worker on a data node that has no jobs may search another node that has had none either.
 constexpr auto foreign_search_interval = 500ms;
 
 } // namespace
@@ -144,10 +144,12 @@ bool BucketClaims::search(const claim::Scope& scope, const std::set<Bucket>& exh
                    !visit.takeover.is_active(now);
         };
         if (is_left_alone() || node.failure) rotation_.remove(node.buckets);
-        const auto interval = is_left_alone() ? Takeover::patience
-                              : is_foreign    ? foreign_search_interval
-                              : was_empty     ? 0ms
-                                              : bucket_search_interval;
+        // Otherwise a job that a limit or its key has held back would wait for the next poll.
+        const bool is_quiet = now >= visit.found_jobs_at + Takeover::patience;
+        const auto interval = is_left_alone()          ? Takeover::patience
+                              : is_foreign && is_quiet ? foreign_search_interval
+                              : was_empty              ? 0ms
+                                                       : bucket_search_interval;
         if (node.failure || now < visit.searched_at + interval) continue;
 
         auto buckets = rotation_.searchable(node.buckets, now);
@@ -177,6 +179,7 @@ bool BucketClaims::search_node(
     query::append_claimed(jobs, statement, std::move(found.front()));
     for (const auto& job : jobs) rotation_.add({&job.content.bucket, 1});
     auto& visit = visits_[node.name];
+    if (!jobs.empty()) visit.found_jobs_at = Time::clock::now();
     visit.takeover.observe(
         jobs.empty() ? std::nullopt : std::optional(jobs.front().content.id), Time::clock::now());
     // Two full searches in a row show a wide backlog. A claim in each bucket then costs less than

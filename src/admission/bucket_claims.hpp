@@ -83,6 +83,7 @@ private:
 
     struct Visit {
         Time searched_at = {}; // the last search that was complete
+        Time found_jobs_at = {};
         bool was_full = false; // the last search may have missed buckets
         Takeover takeover = {};
         bool is_reported = false; // its current failure

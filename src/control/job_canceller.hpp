@@ -40,11 +40,10 @@ public:
     CancelResult complete(
         const CancelRequest& request, const SharedState& tables, Timestamp now) const;
 
+private:
     // 0 if the table has no buckets, and empty if none has the job. Remembers the answer, so that
     // later calls need only the job's own node, even once the job is deleted.
     [[nodiscard]] std::optional<Bucket> bucket_of(const Id& id) const;
-
-private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
 
     db::Database& database_;

@@ -57,8 +57,8 @@ namespace {
 constexpr std::chrono::milliseconds unused_poll_interval{3'000};
 constexpr std::size_t runs_per_query = 100;
 constexpr std::chrono::minutes review_interval{1};
-// A schedule whose job hits a lock this many times in a row counts as failing.
-constexpr int max_lock_timeouts = 10;
+// A schedule whose job hits a lock or a lost Citus node this many times in a row counts as failing.
+constexpr int max_blocked_tries = 10;
 
 // A blocked statement must give up soon, because one service runs all schedules of the table.
 db::RunOptions runner_limits(const db::Database& database) {
@@ -165,14 +165,15 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
         return jobs_.try_emplace(&table, store_.database(), table, store_.limits()).first->second;
     };
     const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);
-    lock_timeouts_.erase(due.name);
+    blocked_tries_.erase(due.name);
     if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
     return true;
 } catch (const Error& error) {
-    const bool stays_locked = error.cause() == ErrorCause::lock_not_available &&
-                              ++lock_timeouts_[due.name] >= max_lock_timeouts;
-    if (will_pass(error) && error.cause() != ErrorCause::timeout && !stays_locked)
+    const bool stays_blocked =
+        (error.cause() == ErrorCause::lock_not_available || error.connection_lost()) &&
+        ++blocked_tries_[due.name] >= max_blocked_tries;
+    if (will_pass(error) && error.cause() != ErrorCause::timeout && !stays_blocked)
         planner_.postpone(due, Time::clock::now());
     else
         record_failure(due, error);

@@ -104,7 +104,7 @@ private:
     // The least by which the database's clock was ahead of the steady one at the last reading.
     // Empty if that failed or found no schedule.
     std::optional<std::chrono::microseconds> clock_offset_;
-    std::map<std::string, int> lock_timeouts_; // consecutive ones, by schedule
+    std::map<std::string, int> blocked_tries_; // consecutive ones, by schedule
     std::set<std::string> warned_;
     runtime::Service service_;
 };

@@ -29,8 +29,8 @@ Statement select_claim_columns(const TableSql& t) {
     return t.statement(
         "SELECT " + condition_as_flag(passes_filter(t)) + ", " + queue + ", " +
         column_if_present(t, Role::status) + ", " + column_if_present(t, Role::locked_until) +
-        ", " + lock_and_partition_key(t) + " FROM " + t.name + " WHERE " + t.id + " = " +
-        Parameter::id + " LIMIT 1");
+        ", " + lock_and_partition_key(t) + " FROM " + t.name +
+        where({t.in_bucket, t.id + " = " + Parameter::id}) + " LIMIT 1");
 }
 
 std::optional<Statement> select_mistyped_id(const TableSql& t) {

@@ -501,6 +501,7 @@ TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_
         EXPECT_TRUE(eventually([&] { return started == 2; }));
         const Admin admin(broker, jobs());
         EXPECT_TRUE(admin.show(ids[2]));
+        EXPECT_EQ(admin.explain(ids[0]).reasons.at(0).code, "leased");
         EXPECT_EQ(admin.cancel(ids[2], 20s), CancelResult::cancelled);
         EXPECT_EQ(admin.cancel(ids[0], 20s), CancelResult::cancelled);
         EXPECT_EQ(admin.delete_job(ids[1], 20s), CancelResult::deleted);

@@ -136,6 +136,7 @@ public:
         return table_queries_ && waits_for_lock(table_queries_->read_probe);
     } catch (const Error& error) {
         if (error.code() == ErrorCode::schema) return false; // Source::open() says it more clearly
+        if (table_.bucketed() && error.connection_lost()) return false; // may be another job's node
         throw error.at(table_.name(), "");
     }
 
@@ -549,8 +550,9 @@ void FactGatherer::describe_table(const Target& target) {
 void FactGatherer::read_row(const JobTables& tables) {
     const Target& target = tables.target();
     facts_.job = find_job_summary(tables, facts_.id);
-    const auto row = fetch_unless_locked(
-        target.database, sql::select_claim_columns(target.table_sql()), {.id = facts_.id});
+    const auto view = tables.narrowed_to(facts_.id, tables.views().front());
+    const auto row =
+        fetch_unless_locked(target.database, sql::select_claim_columns(view.t), {.id = facts_.id});
     if (row.rows() == 0) {
         facts_.in_dead_letter_table = facts_.job && tables.views().back().is_dead_letter_table;
         if (!facts_.in_dead_letter_table) facts_.job.reset(); // it may just have finished
@@ -625,7 +627,8 @@ std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
     for (const auto& view : tables.views()) {
-        auto jobs = read_job_infos(tables, view, *filter, 0);
+        auto jobs =
+            read_job_infos(tables, tables.narrowed_to(filter->ids.front(), view), *filter, 0);
         if (!jobs.empty()) return std::move(jobs.begin()->second);
     }
     return std::nullopt;

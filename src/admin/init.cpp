@@ -6,6 +6,7 @@
 #include "control/registry.hpp"
 #include "control/schema.hpp"
 #include "db/sqlite/url.hpp"
+#include "preflight/topology.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -35,6 +36,14 @@ void add_missing(control::Schema& schema, const std::vector<std::string>& statem
             if (error.cause() != ErrorCause::duplicate && !has_column) throw;
         }
     }
+}
+
+void add_unique_keys(db::Database& database, control::Schema& schema, const TableSpec& table) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    add_missing(schema, sql::unique_key_ddl({dialect, table, schema.job_table_catalog()}));
+    if (const auto ddl =
+            preflight::cluster_index_ddl(database, {dialect, table, schema.job_table_catalog()}))
+        add_missing(schema, {*ddl});
 }
 
 void require_key_column(const sql::Catalog& catalog, std::string_view table, Ordering order) {
@@ -100,10 +109,7 @@ bool init(
         !sql::index_advice(dialect, table, schema.job_table_catalog()).empty())
         add_missing(schema, sql::required_indexes_ddl(dialect, table));
     if (options.unique_keys && !table.bucketed())
-        add_missing(
-            schema,
-            sql::unique_key_ddl(
-                {dialect, TableSpec(sql::init_description(adapted)), schema.job_table_catalog()}));
+        add_unique_keys(database, schema, TableSpec(sql::init_description(adapted)));
     return catalog.columns.empty();
 }
 

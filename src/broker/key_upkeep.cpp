@@ -148,7 +148,7 @@ private:
     const consume::Consumer& consumer_;
     const claim::Queue& queue_ = consumer_.queue();
     db::RunOptions limits_ = queue_.database.lock_limits(std::chrono::milliseconds(250));
-    sql::UniqueJobSql sql_{{queue_.dialect, queue_.table}};
+    sql::UniqueJobSql sql_{{queue_.dialect, queue_.table, queue_.schema->catalog()}};
     runtime::Time next_pruning_{};
 };
 

@@ -117,7 +117,7 @@ std::optional<Id> ScheduledJobs::insert(
             .headers = columns.headers(),
             .partition_key = schedule.partition_key ? Value(*schedule.partition_key) : Value(),
             .values = values};
-        const auto statement = sql::insert_jobs(dialect_, table_, shape);
+        const auto statement = sql::insert_jobs({dialect_, table_}, shape);
         const auto due_at = table_.time(Role::due_at).round_due_time(now, now);
         const auto result = query::run_in(transaction)(query::bind(
             statement, {.queue = schedule.queue, .now = now, .due_at = due_at, .row = &row}));

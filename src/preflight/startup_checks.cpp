@@ -81,6 +81,12 @@ Findings StartupChecks::schema_warnings(const TableSpec& table) const {
     if (auto warning = check_id_reuse({dialect_, table, catalog_}, database_.kind()))
         warnings.push_back(std::move(*warning));
     for (auto& warning : reference_warnings(table)) warnings.push_back(std::move(warning));
+    if (auto ddl = cluster_index_ddl(database_, {dialect_, table, catalog_}))
+        warnings.push_back(
+            {ErrorCode::schema,
+             "with this index of unique keys, Galera rolls back unrelated writes to a queue that "
+             "come from different nodes, and their jobs may run again",
+             std::move(*ddl), Severity::warning});
     return warnings;
 }
 

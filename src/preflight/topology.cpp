@@ -5,6 +5,7 @@
 #include "sql/column_types.hpp"
 #include "sql/postgres/citus.hpp"
 #include "sql/topology.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -68,6 +69,17 @@ Findings check_cluster_features(const db::Cluster& cluster, Features features) {
 }
 
 } // namespace
+
+// The other strategies need a single writer, where nothing conflicts.
+std::optional<std::string> cluster_index_ddl(db::Database& database, const sql::TableSql& t) {
+    const auto cluster = database.cluster();
+    if (cluster.kind != db::ClusterKind::galera || !cluster.several_writers() ||
+        !t.uses(ClaimStrategy::lease))
+        return std::nullopt;
+    return sql::galera_index_ddl(t, [&](const sql::Statement& statement) {
+        return as_text(query::fetch(database, statement, {}).at(0, 0)).value();
+    });
+}
 
 std::string_view cluster_name(db::ClusterKind kind) noexcept {
     switch (kind) {

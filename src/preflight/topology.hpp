@@ -35,6 +35,10 @@ struct Topology {
 [[nodiscard]] Topology read_topology(
     db::Database& database, const TableSpec& table, std::string_view dead_letter_table);
 
+// The DDL that the table's index of unique keys still needs on this cluster, if any.
+[[nodiscard]] std::optional<std::string> cluster_index_ddl(
+    db::Database& database, const sql::TableSql& t);
+
 // For messages: "a Galera cluster".
 [[nodiscard]] std::string_view cluster_name(db::ClusterKind kind) noexcept;
 

@@ -19,7 +19,7 @@ constexpr std::size_t max_insert_parameters = 30'000; // SQLite allows 32,766
 void join_rows(
     const Inserts& inserts, const sql::InsertShape& shape, std::vector<db::Call> rows,
     Inserts::Chunk& chunk) {
-    const auto& parameters = inserts.cache.get(inserts.t, shape, 1).parameters;
+    const auto& parameters = inserts.cache.get(inserts, shape, 1).parameters;
     const auto is_shared = [&](sql::Parameter parameter) { return shape.shares(parameter); };
     std::size_t size = std::ranges::all_of(parameters, is_shared) ? 1 : Inserts::max_rows;
     for (std::span rest(rows); !rest.empty(); rest = rest.subspan(size)) {
@@ -35,17 +35,18 @@ void join_rows(
             }
         }
         chunk.calls.push_back(
-            {&inserts.cache.get(inserts.t, shape, size).query(), std::move(values)});
+            {&inserts.cache.get(inserts, shape, size).query(), std::move(values)});
     }
 }
 
 } // namespace
 
 const sql::Statement& InsertCache::get(
-    const sql::TableSql& t, const sql::InsertShape& shape, std::size_t rows) {
+    const Inserts& push, const sql::InsertShape& shape, std::size_t rows) {
     const std::lock_guard lock(mutex_);
     auto& insert = inserts_[{shape, rows}];
-    if (!insert) insert = sql::insert_jobs(t.dialect, t.table, shape, rows);
+    if (!insert)
+        insert = sql::insert_jobs({push.t.dialect, push.t.table, *push.catalog}, shape, rows);
     return *insert;
 }
 
@@ -79,7 +80,7 @@ Inserts::Chunk Inserts::chunk(
             if (!keyed.empty()) wanted.slot = keyed[next].slot ? sql::Slot::given : sql::Slot::last;
             if (wanted != shape) join();
             shape = std::move(wanted);
-            single_row = &cache.get(t, shape, 1);
+            single_row = &cache.get(*this, shape, 1);
             inputs.queue = queue;
             written.priority = options.priority.value_or(0);
             written.headers = columns.headers();

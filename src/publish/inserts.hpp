@@ -11,11 +11,13 @@
 
 namespace rowq::detail {
 
+struct Inserts;
+
 // Caches a table's insert statements by shape and row count. Thread safe.
 class InsertCache {
 public:
     [[nodiscard]] const sql::Statement& get(
-        const sql::TableSql& t, const sql::InsertShape& shape, std::size_t rows);
+        const Inserts& push, const sql::InsertShape& shape, std::size_t rows);
 
 private:
     std::mutex mutex_;
@@ -61,7 +63,8 @@ struct Inserts {
     std::optional<sql::Statement> id_step = t.dialect.id_step();
     sql::Statement id_format = t.statement(""); // for query::decode_id()
     std::uint64_t step = 1;
-    std::vector<Bucket> buckets = {}; // see sql::InsertShape::buckets
+    std::vector<Bucket> buckets = {};         // see sql::InsertShape::buckets
+    const sql::Catalog* catalog = &t.catalog; // empty, except in unique pushes
 };
 
 // What a feature outside the core writes in the transaction of one push.

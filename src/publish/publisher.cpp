@@ -533,7 +533,8 @@ InsertStatement PublisherCore::insert_statement(const PushOptions& options) cons
     const auto shape = state_->check(state_->queue, options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{
-        dialect.with_native_placeholders(sql::insert_jobs(dialect, state_->table, shape, 1).text()),
+        dialect.with_native_placeholders(
+            sql::insert_jobs({dialect, state_->table}, shape, 1).text()),
         {}};
     for (const auto& column : sql::written_columns(state_->table, shape))
         text.columns.emplace_back(column.name);

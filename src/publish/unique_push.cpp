@@ -499,6 +499,7 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
 std::vector<PushResult> push_with_keys(
     db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
     Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options) {
+    inserts.catalog = &table.catalog;
     return UniquePush(database, table, transaction, inserts, keys, options).execute();
 }
 

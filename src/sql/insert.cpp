@@ -75,12 +75,12 @@ std::vector<WrittenColumn> written_columns(const TableSpec& table, const InsertS
     return columns;
 }
 
-Statement insert_jobs(
-    const Dialect& dialect, const TableSpec& table, const InsertShape& shape, std::size_t rows) {
+Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t rows) {
+    const auto& dialect = t.dialect;
+    const auto& table = t.table;
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
-    const TableSql t{dialect, table};
     if (table.bucketed()) columns.push_back(t.column(Role::bucket));
     if (shape.slot != Slot::none)
         columns.insert(columns.end(), {t.column(Role::unique_key), t.column(Role::unique_slot)});

@@ -1,7 +1,7 @@
 // The INSERT statement that publishes jobs.
 #pragma once
 
-#include "sql/dialect.hpp"
+#include "sql/table_sql.hpp"
 #include "table/buckets.hpp"
 
 namespace rowq::detail::sql {
@@ -45,6 +45,6 @@ struct WrittenColumn {
 // shared; a multi-row insert needs at least one of those. With a slot, it skips the rows whose slot
 // is taken and also returns the keys, or on MySQL fails.
 [[nodiscard]] Statement insert_jobs(
-    const Dialect& dialect, const TableSpec& table, const InsertShape& shape, std::size_t rows = 1);
+    const TableSql& t, const InsertShape& shape, std::size_t rows = 1);
 
 } // namespace rowq::detail::sql

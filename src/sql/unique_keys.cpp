@@ -19,8 +19,26 @@ const std::string* key_queue_column(const TableSpec& table) {
     return table.has(Role::queue) ? &table.column(Role::queue) : nullptr;
 }
 
+constexpr const char* generated_queue_column = "unique_queue"; // see galera_index_ddl()
+
+// The column that gives the queue in the unique index. Null if there is none.
+const std::string* indexed_queue_column(const TableSql& t) {
+    const auto* queue = key_queue_column(t.table);
+    const auto* copy = t.catalog.find(generated_queue_column);
+    return queue != nullptr && copy != nullptr && copy->computed ? &copy->name : queue;
+}
+
+std::vector<std::string> unique_index_columns(const TableSql& t) {
+    std::vector<std::string> names;
+    for (const Role role : {Role::unique_slot, Role::unique_key})
+        names.emplace_back(t.has(role) ? t.table.column(role) : to_string(role));
+    if (const auto* queue = indexed_queue_column(t)) names.push_back(*queue);
+    return names;
+}
+
+// Only for jobs that have a slot.
 Sql in_key_queue(const TableSql& t, const Sql& queue) {
-    const auto* column = key_queue_column(t.table);
+    const auto* column = indexed_queue_column(t);
     return column == nullptr ? Sql() : t.dialect.quote(*column) + " = " + queue;
 }
 
@@ -112,24 +130,15 @@ std::vector<std::string> unique_key_columns(const Dialect& dialect) {
         "unique_slot bigint"};
 }
 
-std::vector<std::string> unique_index_columns(const TableSpec& table) {
-    std::vector<std::string> names;
-    for (const Role role : {Role::unique_slot, Role::unique_key})
-        names.emplace_back(table.has(role) ? table.column(role) : to_string(role));
-    if (const auto* queue = key_queue_column(table)) names.push_back(*queue);
-    return names;
-}
-
 IndexParts unique_index(const TableSql& t) {
-    auto names = unique_index_columns(t.table);
+    auto names = unique_index_columns(t);
     for (auto& name : names) name = t.dialect.quote(name);
     return {"_unique_key", "(" + joined(names, ", ") + ")", names.front() + " IS NOT NULL"};
 }
 
 const CatalogIndex* find_unique_index(const TableSql& t) {
     const auto& all = t.catalog.indexes;
-    const auto found =
-        std::ranges::find(all, unique_index_columns(t.table), &CatalogIndex::columns);
+    const auto found = std::ranges::find(all, unique_index_columns(t), &CatalogIndex::columns);
     return found == all.end() ? nullptr : &*found;
 }
 
@@ -143,6 +152,25 @@ std::vector<std::string> unique_key_ddl(const TableSql& t) {
     if (find_unique_index(t) == nullptr)
         statements.push_back(index.insert(index.find("INDEX"), "UNIQUE "));
     return statements;
+}
+
+std::optional<std::string> galera_index_ddl(
+    const TableSql& t, const std::function<std::string(const Statement&)>& read_text) {
+    const auto* index = find_unique_index(t);
+    const auto* queue = key_queue_column(t.table);
+    if (index == nullptr || queue == nullptr || index->columns.back() != *queue)
+        return std::nullopt;
+    const auto collation = read_text(t.statement(
+        "SELECT COLLATION(MAX(" + t.dialect.quote(*queue) + ")) FROM " + t.name + " WHERE false"));
+    const auto type =
+        t.catalog.find(*queue)->type + (collation == "binary" ? "" : " COLLATE " + collation);
+    return fmt::format(
+        "ALTER TABLE {table} ADD {copy} {type} AS (IF({slot} IS NULL, NULL, {queue})) STORED, "
+        "DROP INDEX {index}, ADD UNIQUE INDEX {index} ({slot}, {key}, {copy})",
+        fmt::arg("table", t.name), fmt::arg("copy", generated_queue_column), fmt::arg("type", type),
+        fmt::arg("queue", t.dialect.quote(*queue)), fmt::arg("index", t.dialect.quote(index->name)),
+        fmt::arg("slot", t.dialect.quote(index->columns[0])),
+        fmt::arg("key", t.dialect.quote(index->columns[1])));
 }
 
 Sql is_not_deferred(const TableSql& t) {

@@ -12,18 +12,24 @@
 #include "sql/control_tables.hpp"
 #include "sql/table_sql.hpp"
 
+#include <functional>
+
 namespace rowq::detail::sql {
 
 inline constexpr std::string_view unique_keys_table = "rowq_unique_keys";
 inline constexpr std::size_t max_unique_key_bytes = 255;
 
-// The definitions of the standard table's two columns, and the names of those in the index.
+// The definitions of the standard table's two columns.
 [[nodiscard]] std::vector<std::string> unique_key_columns(const Dialect& dialect);
-[[nodiscard]] std::vector<std::string> unique_index_columns(const TableSpec& table);
 [[nodiscard]] IndexParts unique_index(const TableSql& t);
 [[nodiscard]] const CatalogIndex* find_unique_index(const TableSql& t); // null if it is missing
 // The DDL that adds the columns and the index, as far as the catalog lacks them.
 [[nodiscard]] std::vector<std::string> unique_key_ddl(const TableSql& t);
+// Galera lets two writes conflict if their entries in a unique index are alike, unless these are NULL in
+// every column. All jobs of a queue that have no key would conflict. This DDL replaces the queue in the
+// index with a generated column that is NULL for them. Empty if there is nothing to replace.
+[[nodiscard]] std::optional<std::string> galera_index_ddl(
+    const TableSql& t, const std::function<std::string(const Statement&)>& read_text);
 
 // These two conditions are empty if the table has no unique keys.
 [[nodiscard]] Sql is_not_deferred(const TableSql& t);

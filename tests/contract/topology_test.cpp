@@ -7,6 +7,8 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
+#include <rowq/publisher.hpp>
+#include <rowq/standard_table.hpp>
 
 #include <algorithm>
 #include <array>
@@ -128,6 +130,26 @@ TEST_P(SeveralWriters, allow_only_unordered_leases_unless_one_writer_is_declared
     Broker doctor(node.url(), options());
     EXPECT_NE(finding(doctor, jobs(), "cluster").find("need leases"), std::string::npos);
     EXPECT_EQ(finding(doctor, jobs(), "invalid_setup").empty(), lease());
+}
+
+TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_key) {
+    auto plain = broker();
+    const auto table = create_standard_table(plain, {.unique_keys = true});
+    Publisher<std::string>(plain, table, "a").push_unique("key", "");
+    Publisher<std::string>(plain, table, "a").push("");
+    RelayTo node(database());
+    pose_as_galera(node);
+    Broker galera(node.url(), options());
+    EXPECT_NE(finding(galera, table, "schema_warning").find("Galera"), std::string::npos);
+
+    for (int i = 0; i < 2; ++i)
+        static_cast<void>(init_standard_table(galera, {.unique_keys = true}));
+    EXPECT_EQ(finding(galera, table, "schema_warning"), "");
+    for (const char* queue : {"a", "b", "b", "B"})
+        Publisher<std::string>(galera, table, queue).push_unique("key", "");
+    EXPECT_EQ(
+        session().column("SELECT COALESCE(unique_queue, '-') FROM rowq_jobs ORDER BY id"),
+        (std::vector<std::string>{"a", "-", "b", "B"}));
 }
 
 TEST_P(SeveralWriters, refuse_changes_that_must_see_a_workers_lock) {

@@ -275,9 +275,9 @@ std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
     const detail::sql::Dialect& dialect, const detail::TableSpec& table) {
     const sql::JobView view{{dialect, table}};
     return {
-        {"insert", detail::sql::insert_jobs(dialect, table, {})},
+        {"insert", detail::sql::insert_jobs({dialect, table}, {})},
         {"insert with everything",
-         detail::sql::insert_jobs(dialect, table, {true, true, true, true})},
+         detail::sql::insert_jobs({dialect, table}, {true, true, true, true})},
         {"stats", sql::select_job_counts(view, sql::from_id_range(view.t, {}, {}), {}, {})}};
 }
 
@@ -295,7 +295,7 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
             named.emplace_back(event + ": move", statement);
     };
     const auto& table = described.table;
-    named.emplace_back("insert two rows", detail::sql::insert_jobs(dialect, table, {}, 2));
+    named.emplace_back("insert two rows", detail::sql::insert_jobs({dialect, table}, {}, 2));
     const bool has_groups = table.has(detail::Role::queue);
     const auto dead_letters = table.named(described.dead_letter);
     const sql::JobView view{{dialect, table, catalog}};

@@ -58,6 +58,10 @@ protected:
             }));
             brokers.emplace_back(urls.back(), BrokerOptions().observer(recorder));
         }
+        for (const auto& finding : Admin(brokers.front(), jobs).doctor().findings) {
+            if (finding.message.find("Galera rolls back") != std::string::npos)
+                session.run(finding.fix);
+        }
     }
     void TearDown() override {
         std::uint64_t conflicts = 0;
@@ -118,7 +122,7 @@ TEST_F(OnAllNodes, locks_and_ordering_are_refused) {
           describe(ClaimStrategy::lease, {.fifo = true})}) {
         const auto start = [&](const std::string& url) {
             Broker broker(url, BrokerOptions().observer(recorder));
-            broker.subscribe(table, "q", [](const std::string&) {});
+            broker.subscribe(table.unique_key("unique_key"), "q", [](const std::string&) {});
             return error_of([&] { broker.start(); });
         };
         for (const auto& url : urls) {

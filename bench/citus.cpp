@@ -1,5 +1,6 @@
 // citus [ROUNDS]: measures the servers' CPU time per job, with the shards on two and on four data nodes.
 // ROWQ_TEST_CITUS names the coordinator as a superuser. All nodes must run on this host.
+#include "harness/results.hpp"
 #include "support/postgres_database.hpp"
 
 #include <rowq/rowq.hpp>
@@ -65,9 +66,10 @@ public:
                            nodes.at(i % static_cast<std::size_t>(data_nodes));
 
         constexpr int backlog = 200'000, few = 1'000;
-        fmt::print(
-            "{} data nodes, clients on {}\n", data_nodes,
+        layout_ = fmt::format(
+            "{} data nodes, clients on {}", data_nodes,
             through_coordinator ? "the coordinator" : "them");
+        fmt::print("{}\n", layout_);
         measure("push, 100 per call", backlog, [&](auto& url) { push(url, backlog / 400, 100); });
         session_->run("ANALYZE rowq_bench.jobs");
         measure("claim and ack, prefetching", backlog, [&](auto& url) { drain(url, 0); });
@@ -77,7 +79,19 @@ public:
         session_->run("DROP SCHEMA rowq_bench CASCADE");
     }
 
+    void print_medians() const {
+        fmt::print("\nMedians and ranges of the total and the coordinator\n");
+        for (const auto& [name, one] : samples_)
+            fmt::print(
+                "{:<72}{:<24}{}\n", name, rowq::bench::median_and_range(one.total, 0),
+                rowq::bench::median_and_range(one.coordinator, 1));
+    }
+
 private:
+    struct Samples {
+        std::vector<double> total, coordinator;
+    };
+
     void place_shards(int data_nodes) {
         const auto moves = session_->column(fmt::format(
             "SELECT format('SELECT citus_move_shard_placement(%s, %L, %s, %L, %s, %L)', shardid,"
@@ -109,8 +123,7 @@ private:
     }
 
     void measure(
-        std::string_view name, int count,
-        const std::function<void(const std::string&)>& work) const {
+        std::string_view name, int count, const std::function<void(const std::string&)>& work) {
         let_sessions_exit();
         std::vector<double> before;
         for (const auto& pid : postmasters_) before.push_back(server_cpu_seconds(pid));
@@ -124,6 +137,9 @@ private:
             total +=
                 used.emplace_back((server_cpu_seconds(postmasters_[i]) - before[i]) * 1e6 / count);
         fmt::print("  {:<28}{:>8.1f} ={:>8.1f}\n", name, total, fmt::join(used, ""));
+        auto& samples = samples_[fmt::format("{}; {}", name, layout_)];
+        samples.total.push_back(total);
+        samples.coordinator.push_back(used.front());
     }
 
     std::string url_;
@@ -134,6 +150,8 @@ private:
                          " JOIN pg_dist_node USING (nodeid) ORDER BY groupid");
     rowq::Table<void> jobs_ = rowq::standard_table();
     std::vector<std::string> clients_; // their URLs
+    std::string layout_;
+    std::map<std::string, Samples> samples_;
 };
 
 } // namespace
@@ -144,12 +162,13 @@ int main(int argc, char** argv) try {
     CitusBenchmark benchmark(url);
     fmt::print(
         "Server CPU in microseconds per job: the total, the coordinator, and each data node\n");
-    for (int round = 0; round < (argc > 1 ? std::stoi(argv[1]) : 3); ++round) {
+    for (int round = 0; round < (argc > 1 ? std::stoi(argv[1]) : 5); ++round) {
         benchmark.run(0, true);
         benchmark.run(2, false);
         benchmark.run(4, false);
     }
     benchmark.run(4, true);
+    benchmark.print_medians();
 } catch (const std::exception& error) {
     fmt::print(stderr, "citus: {}\n", error.what());
     return 1;

@@ -52,7 +52,7 @@ std::string cancel_sentence(const CancelCommand& command, const Id& id, CancelRe
 }
 
 void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, const Admin& admin) {
-    const auto wait = parse_duration("--wait", command.wait);
+    const auto wait = parse_duration("--timeout", command.wait);
     const auto ids = command.jobs.distinct_ids();
     std::vector<std::string> failures;
     for (const auto& id : ids) try {
@@ -102,7 +102,7 @@ void add_cancel_options(
     command->bulk.add_options(app);
     command->jobs.add_ids(app);
     app.add_option(
-        "--wait", command->wait, "With ids: how long to wait for a running job. Default: 3s");
+        "--timeout", command->wait, "With ids: how long to wait for a running job. Default: 3s");
     app.callback([&globals, command] { run(globals, *command); });
 }
 

@@ -104,7 +104,7 @@ public:
 
     void cancel() const {
         const auto result =
-            session_.admin.cancel_group(name_, parse_duration("--wait", arguments_.wait));
+            session_.admin.cancel_group(name_, parse_duration("--timeout", arguments_.wait));
         if (globals_.json) return print_json(AdminJson::of(result));
         if (!globals_.quiet) print_line(fmt::format("{} cancelled", result.cancelled));
         if (result.requested > 0)
@@ -177,7 +177,7 @@ void add_job_group(CLI::App& app, const GlobalOptions& globals) {
     add("close", "Let a group complete once its members have ended", &GroupCommand::close);
     add("cancel", "Cancel a group and its unfinished members", &GroupCommand::cancel)
         ->add_option(
-            "--wait", arguments->wait, "How long to wait for running members. Default: 3s");
+            "--timeout", arguments->wait, "How long to wait for running members. Default: 3s");
     add("wait", "Wait until a group is complete; exit with 65 if it has failed",
         &GroupCommand::wait)
         ->add_option(

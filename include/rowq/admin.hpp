@@ -290,7 +290,7 @@ public:
     bool delete_schedule(const std::string& name) const;
 
     /// Stops a schedule from enqueueing jobs, at once. Returns false if it was paused already.
-    /// @throws Error `invalid_config` if there is no such schedule, as do the next two methods.
+    /// @throws Error `not_found` if there is no such schedule, as do the next two methods.
     bool pause_schedule(const std::string& name) const;
 
     /// Ends a pause. The runs during it are left out. Returns false if it was not paused.

@@ -219,7 +219,7 @@ public:
     ///
     /// T is the decoded payload, or the row type in row mode. A handler takes one of:
     /// - `(const T&)` or `(const T&, const Delivery&)`, optionally followed by `Tx&`. It returns an
-    ///   Outcome, or void to ack.
+    ///   Outcome, or acks by returning void or the job's result.
     /// - `(const T&, Delivery)`. It owns the delivery, settles it and returns void.
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
     ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If
@@ -246,7 +246,7 @@ public:
 
     /// Subscribes to every queue of a table, including queues created later.
     ///
-    /// Each group runs in order. Workers serve the groups round-robin, so none starves. The
+    /// Each FIFO group runs in order. Workers serve them round-robin, so none starves. The
     /// dead-letter queue is skipped. Delivery::queue() returns a job's group.
     ///
     /// @throws Error as for a single queue. start() throws `invalid_config` without order by queue.
@@ -304,7 +304,7 @@ public:
     /// the job's queue runs it, even if it is not due yet. No other job runs or is enqueued.
     ///
     /// All guarantees hold, so the job cannot be claimed while another worker or transaction holds
-    /// it, its queue is paused, a limit is reached or an earlier job of its group is unfinished.
+    /// it, its queue is paused, a limit is reached or an earlier job of its FIFO group is unfinished.
     ///
     /// @return The committed outcome. Empty if there is none, because the broker was asked to stop,
     ///   the job was cancelled, or its claim was lost.

@@ -3,7 +3,6 @@
 
 #include <rowq/value.hpp>
 
-#include <concepts>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -11,25 +10,16 @@
 
 namespace rowq {
 
-/// The result of a codec's encode(), which decides whether the payload is stored as text or bytes.
-/// Return a Value holding either one if the choice depends on the content.
-template <class E>
-concept Encoded =
-    std::convertible_to<E, std::string> || std::same_as<E, Bytes> || std::same_as<E, Value>;
-
-/// Converts a payload to and from T. decode() rejects a payload by throwing any std::exception;
-/// Subscription::on_decode_error() then applies. Both functions are called concurrently.
-template <class C, class T>
-concept Codec = requires(const C& codec, std::string_view bytes, const T& value) {
-    { codec.decode(bytes) } -> std::convertible_to<T>;
-    { codec.encode(value) } -> Encoded;
-};
-
 namespace detail {
 struct MissingCodec {}; // the base of DefaultCodec<T> if T has no codec
 } // namespace detail
 
 /// The codec used when none is passed. Specialise it for your own types.
+///
+/// A codec has `T decode(std::string_view) const` and `encode(const T&) const`, which are called
+/// concurrently. encode() returns a std::string to store text, Bytes to store bytes, or a Value
+/// that holds either. decode() rejects a payload by throwing any std::exception;
+/// Subscription::on_decode_error() then applies.
 ///
 /// Supports std::string, Bytes, std::string_view and std::span<const std::byte> without conversion.
 /// <rowq/json.hpp> adds every type that nlohmann-json can convert.

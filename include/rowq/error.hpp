@@ -30,7 +30,7 @@ enum class ErrorCode {
     header,              ///< the headers are not a JSON object
     no_route,            ///< no route matches the name; see Routes
     closed,              ///< the broker is stopped or destroyed, or has already started
-    not_found,           ///< the job does not exist or has finished
+    not_found,           ///< there is no such unfinished job, job group, result or schedule
 };
 
 /// Returns the enumerator's name, such as "lease_lost".

@@ -36,14 +36,14 @@ struct HandleCall {
     std::vector<HandledJob> jobs = {};
 };
 
-/// One call of Publisher::push() or push_many(). Valid only during Middleware::publish().
+/// One push of a Publisher, with or without unique keys. Valid only during Middleware::publish().
 struct PublishCall {
     std::string_view table = {}; ///< as written in the table description
     std::string_view queue = {}; ///< the publisher's, or empty; a NewJob may name another
     std::size_t count = 0;       ///< the number of jobs
     bool stores_headers = false; ///< the table has a `headers` column
     PushOptions options = {};    ///< middleware may change them before it calls `next`
-    std::vector<Id> ids = {};    ///< the new jobs, once `next` has returned
+    std::vector<Id> ids = {};    ///< after `next`: the new jobs, or for duplicates the existing
 };
 
 /// Wraps handling and publishing; see BrokerOptions::middleware(). Override either method.

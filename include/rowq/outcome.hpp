@@ -47,7 +47,7 @@ private:
 /// Returns the enumerator's name, such as "retry_after".
 [[nodiscard]] ROWQ_API std::string_view to_string(Outcome::Kind kind) noexcept;
 
-/// Completes the job. Its row is deleted, or marked if the table has a `processed_at` column.
+/// Completes the job. Its row is deleted, or marked through `processed_at` or `status`.
 [[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Kind::ack}; }
 
 /// Discards the job. Changes the row like ack(), unless CustomSql::drop is set, but rolls back the

@@ -31,7 +31,7 @@ struct PushOptions {
     /// with a past time is due immediately, ahead of jobs due later. Jobs pushed in one call are
     /// due one microsecond apart. Requires a `due_at` column.
     std::optional<Timestamp> due_at = {};
-    /// Lower values are claimed first. Requires a `priority` column. Default: 0.
+    /// Lower values come first, unless `largest_first`. Requires a `priority` column. Default: 0.
     std::optional<std::int64_t> priority = {};
     /// A JSON object; see Headers. A member named like a Table::header_column() fills that
     /// column; other members require a `headers` column. Default: `{}`.

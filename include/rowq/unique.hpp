@@ -14,11 +14,11 @@ namespace rowq {
 
 /// What a push does if an unfinished job of its queue, the *existing job*, has the same key.
 enum class OnConflict : std::uint8_t {
-    keep, ///< inserts nothing, whether the existing job waits or runs
+    keep, ///< inserts nothing, whether the existing job is queued or runs
     /// Deletes the key's queued jobs and inserts the new job (debounce). If the existing job runs,
     /// the new job is deferred until it has ended.
     replace,
-    /// Inserts nothing if the existing job waits. If it runs, the new job is deferred.
+    /// Inserts nothing if the existing job is queued. If it runs, the new job is deferred.
     follow,
 };
 

@@ -28,9 +28,16 @@ std::vector<LogBuffer::Line> LogBuffer::take() {
     return std::exchange(lines_, {});
 }
 
-Engine::Engine(std::string url, const std::string& table, bool is_temporary)
-    : url_(std::move(url)), shape_{.name = table, .partition_key = true, .unique_keys = true} {
-    const auto options = BrokerOptions().observer(metrics);
+Config config_or_default(const std::string& file) {
+    return file.empty() ? Config() : read_config(file);
+}
+
+Engine::Engine(
+    std::string url, const std::string& table, const std::string& config, bool is_temporary)
+    : url_(std::move(url)),
+      config_(config_or_default(config)),
+      shape_{.name = table, .partition_key = true, .unique_keys = true} {
+    const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();
         broker_ = test_broker_ = std::make_shared<TestBroker>(*temporary_, options);
@@ -40,12 +47,12 @@ Engine::Engine(std::string url, const std::string& table, bool is_temporary)
     workflows_.emplace(*broker_, table_);
 }
 
-bool Engine::open(const std::string& config, bool may_create) {
-    if (!config.empty()) {
-        const auto tables = read_config(config).tables;
+bool Engine::open(bool may_create) {
+    if (!config_.file.empty()) {
+        const auto& tables = config_.tables;
         if (!tables.contains(shape_.name))
             throw Error(
-                ErrorCode::invalid_config, config + " does not describe " + shape_.name +
+                ErrorCode::invalid_config, config_.file + " does not describe " + shape_.name +
                                                ": pass the name of one of its tables as `table`");
         table_ = tables.at(shape_.name);
     } else {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/admin.hpp>
+#include <rowq/config.hpp>
 #include <rowq/log.hpp>
 #include <rowq/metrics.hpp>
 #include <rowq/rowq.hpp>
@@ -38,15 +39,18 @@ struct Push {
     UniqueOptions unique;
 };
 
+// `file` may be empty.
+[[nodiscard]] Config config_or_default(const std::string& file);
+
 // The connections of one process to one job table. Thread safe once open() has returned.
 class Engine : public std::enable_shared_from_this<Engine> {
 public:
     // Does not connect. `is_temporary`: creates a TestDatabase on the server instead.
-    Engine(std::string url, const std::string& table, bool is_temporary);
+    Engine(std::string url, const std::string& table, const std::string& config, bool is_temporary);
 
     // Learns the table's description from the file `config`, or else from the database. Until then it
     // is that of a new table. Returns false if there is no table.
-    bool open(const std::string& config, bool may_create);
+    bool open(bool may_create);
     [[nodiscard]] std::vector<std::string> creation_sql();
 
     // `session` is nothing, a Tx or a ClientSession.
@@ -66,6 +70,9 @@ public:
     }
 
     [[nodiscard]] const std::string& url() const noexcept { return url_; }
+    [[nodiscard]] BrokerOptions broker_options() const {
+        return config_.broker_options().observer(metrics);
+    }
     [[nodiscard]] const AnyTable& table() const noexcept { return table_; }
     [[nodiscard]] const Admin& admin() const { return admin_.value(); }
     [[nodiscard]] const WorkflowClient& workflows() const { return workflows_.value(); }
@@ -83,6 +90,7 @@ private:
     [[nodiscard]] Publisher<std::string>& publisher(const std::string& queue);
 
     std::string url_;
+    const Config config_;
     const StandardTableOptions shape_;
     std::optional<TestDatabase> temporary_;
     std::shared_ptr<TestBroker> test_broker_;

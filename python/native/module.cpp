@@ -354,7 +354,7 @@ nb::object show(const Engine& engine, const Id& id) {
 // clang-format off
 void define_engine(nb::module_& module) {
     nb::class_<Engine>(module, "Engine")
-        .def(nb::new_(&make_for_process<Engine, Text, Text, bool>))
+        .def(nb::new_(&make_for_process<Engine, Text, Text, Text, bool>))
         .def("open", &Engine::open, Waits())
         .def("creation_sql", &Engine::creation_sql)
         .def_prop_ro("url", &Engine::url)
@@ -532,6 +532,7 @@ NB_MODULE(_native, module) {
     nb::register_exception_translator(&raise_in_python, factory.release().ptr());
     module.attr("version") = std::string(rowq::version());
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
+    module.def("default_url", [](Text config) { return config_or_default(config).url(); });
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
     module.def("load_mariadb_plugin", &load_mariadb_plugin);
     module.def("check_schedule", [](const nb::dict& schedule) {

@@ -52,7 +52,7 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     const auto& table = engine_->table();
     if (!broker_)
         broker_ = std::make_shared<Broker>(
-            engine_->url(), BrokerOptions().observer(engine_->metrics).grace(settlement_time));
+            engine_->url(), engine_->broker_options().grace(settlement_time));
     constexpr std::size_t max_prefetched = 1'000;
     for (const auto& queue : settings_.queues) {
         auto& options = receivers_.emplace_back(*broker_, table, queue, settings_.kinds).options();
@@ -68,8 +68,10 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     if (exporter_ && settings_.exports_backlog)
         exporter_->watch(
             backlog_reader_.emplace(
-                engine_->url(),
-                BrokerOptions().observer(engine_->log).connect_timeout(5s).statement_timeout(5s)),
+                engine_->url(), engine_->broker_options()
+                                    .observer(engine_->log)
+                                    .connect_timeout(5s)
+                                    .statement_timeout(5s)),
             table);
     engine_->test_broker() ? engine_->test_broker()->start() : broker_->start();
 }

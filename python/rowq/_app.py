@@ -78,9 +78,11 @@ class App:
     """A set of tasks and their job table. Connects on first use, and again after a fork.
 
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
-      Default: the variable ROWQ_DB, or else "sqlite:rowq.db", as for the `rowq` command.
-    - `table`: a table that `rowq init` would create, or one that the TOML file `config` describes.
+      Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
+    - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns.
+    - `config`: a TOML file of the `rowq` command. Only its database, tables, `on_connect`,
+      `pool_size` and connection timeouts apply. Raises `ConfigError` if it is invalid.
     - `create_tables`: whether to create a missing table, with the control tables.
 
     Whatever uses the database may raise `ConnectError`, `SchemaError` or `DatabaseError`.
@@ -97,9 +99,9 @@ class App:
     ) -> None:
         if not isinstance(db, str | None) or db == "" or not isinstance(table, str):
             raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
-        self._db = _normalized(db or os.environ.get("ROWQ_DB") or "sqlite:rowq.db")
-        self._table = table
         self._config = os.path.abspath(config) if config else ""
+        self._db = _normalized(db or _native.default_url(self._config))
+        self._table = table
         self._create_tables = create_tables
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
@@ -251,9 +253,10 @@ class App:
         return {one["queue"] for one in (*declared, *self._schedules.values())}
 
     def _open(self, engine: _native.Engine) -> None:
-        if not engine.open(self._config, self._create_tables):
+        if not engine.open(self._create_tables):
             raise SchemaError(
-                f'there is no table {self._table}: run "rowq init --partition-key --unique-keys"'
+                f"there is no table {self._table}: "
+                f'run "rowq init --table {self._table} --with partition-key,unique-keys"'
             )
 
     def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:
@@ -266,10 +269,10 @@ class App:
             url = url.partition("?")[0] + "?mode=ro"
         if (engine := self._engines.get((process, url))) is not None:
             return engine
-        engine = new_engine(url, self._table)
+        engine = new_engine(url, self._table, config=self._config)
         if not (locked and self._create_tables):
             self._open(engine)
-        elif not engine.open(self._config, False):
+        elif not engine.open(False):
             for statement in engine.creation_sql():
                 locked.run(statement, [])
             return engine  # not kept, because the transaction may roll the tables back
@@ -382,7 +385,9 @@ def _normalized(url: str) -> str:
     return f"sqlite:{quote(os.getcwd().rstrip('/'))}/{url.removeprefix('sqlite:')}"
 
 
-def new_engine(url: str, table: str, is_temporary: bool = False) -> _native.Engine:
+def new_engine(
+    url: str, table: str, is_temporary: bool = False, config: str = ""
+) -> _native.Engine:
     if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
         raise ConfigError(
             "this Python has a private copy of SQLite, and two copies in one process break each "
@@ -392,7 +397,7 @@ def new_engine(url: str, table: str, is_temporary: bool = False) -> _native.Engi
     if url.lower().startswith(("mysql:", "mariadb:")):
         for plugin in MARIADB_PLUGINS.glob("*.so"):
             _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
-    return _native.Engine(url, table, is_temporary)
+    return _native.Engine(url, table, config, is_temporary)
 
 
 def _probe_sqlite() -> bool:

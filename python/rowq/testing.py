@@ -35,7 +35,7 @@ class TestQueue:
         self._app = app
         self._queues = set(queues)
         self._engine = new_engine(db, "rowq_jobs", is_temporary=True)
-        self._engine.open("", True)
+        self._engine.open(True)
         self._jobs: dict[Id, NewJob[Any]] = {}
         self._worker: Worker | None = None
         self._errors: list[BaseException] = []

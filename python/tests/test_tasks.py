@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import json
+import sqlite3
 import threading
 import time
 from datetime import datetime, timedelta
@@ -310,3 +311,31 @@ def test_the_fixture_asserts_on_pushes_and_skips_delays(app, rowq_queue, tmp_pat
     queue.run(raise_errors=False)
     assert (job.show().state, job.show().attempt) == ("dead", 25)
     assert not list(tmp_path.iterdir())
+
+
+def test_a_configuration_file_gives_the_database_and_its_connection_setup(tmp_path, monkeypatch):
+    monkeypatch.delenv("ROWQ_DB", raising=False)
+    config = tmp_path / "rowq.toml"
+    config.write_text(f"""
+        db = "sqlite:{tmp_path}/own.db"
+        on_connect = ["PRAGMA cache_size = 1234"]
+        [[table]]
+        name = "mail"
+        id = "id"
+        queue = "queue"
+        kind = "kind"
+        payload = "payload"
+    """)
+    with contextlib.closing(sqlite3.connect(tmp_path / "own.db")) as connection:
+        connection.execute(
+            "CREATE TABLE mail (id INTEGER PRIMARY KEY, queue TEXT, kind TEXT, payload TEXT)"
+        )
+
+        def push():
+            rowq.App(table="mail", config=config).task(lambda: None, kind="send").push()
+
+        push()
+        assert connection.execute("SELECT kind FROM mail").fetchall() == [("send",)]
+        config.write_text(config.read_text().replace("PRAGMA", "NONSENSE"))
+        with pytest.raises(rowq.Error, match="NONSENSE"):
+            push()

@@ -38,6 +38,10 @@ void add_missing(control::Schema& schema, const std::vector<std::string>& statem
     }
 }
 
+bool has_unique_keys(db::Database& database, const sql::TableSql& t) {
+    return sql::find_unique_index(t) != nullptr && !preflight::cluster_index_ddl(database, t);
+}
+
 void add_unique_keys(db::Database& database, control::Schema& schema, const TableSpec& table) {
     const auto& dialect = sql::dialect_for(database.kind());
     add_missing(schema, sql::unique_key_ddl({dialect, table, schema.job_table_catalog()}));
@@ -127,8 +131,8 @@ bool is_initialized(
                control::registration_of(control::with_registered_key(table, registered)) &&
            sql::index_advice(dialect, table, catalog).empty() &&
            (!options.unique_keys ||
-            sql::find_unique_index({dialect, TableSpec(sql::init_description(options)), catalog}) !=
-                nullptr);
+            has_unique_keys(
+                database, {dialect, TableSpec(sql::init_description(options)), catalog}));
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is

@@ -193,7 +193,7 @@ void report_missing_columns(const TableSpec& table, const std::vector<std::strin
         fmt::format(
             "nothing was pushed, because NOT NULL columns have no value: add --column {}=VALUE{}",
             fmt::join(missing, "=VALUE --column "),
-            lacks_id ? "; for random ids, describe the id with format = \"uuid\"" : ""))
+            lacks_id ? "; for generated UUIDs, describe the id with format = \"uuid\"" : ""))
         .at(table.name(), "");
 }
 

@@ -5,6 +5,7 @@
 #include "sql/buckets.hpp"
 #include "sql/column_types.hpp"
 #include "sql/table_survey.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -244,7 +245,9 @@ private:
             attempt_role);
         if (survey_.catalog().find("unique_slot") != nullptr &&
             settle("unique_key", [](Evidence c) { return c.name == "unique_key"; }) != nullptr)
-            std::erase_if(open_, [](const auto* c) { return c->name == "unique_slot"; });
+            std::erase_if(open_, [](const auto* c) {
+                return c->name == "unique_slot" || c->name == sql::generated_queue_column;
+            });
     }
 
     void settle_labels() {

@@ -33,8 +33,7 @@ ScheduleStore::Reading find_existing(ScheduleStore& store, const std::string& na
         auto reading = store.find_to_change(name);
         if (!reading.found.empty()) return reading;
     }
-    throw Error(
-        ErrorCode::invalid_config, "there is no such schedule; \"rowq schedule ls\" lists them");
+    throw Error(ErrorCode::not_found, "there is no such schedule; \"rowq schedule ls\" lists them");
 }
 
 const Schedule& readable_schedule(const StoredSchedule& stored) {

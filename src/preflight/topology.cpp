@@ -70,7 +70,7 @@ Findings check_cluster_features(const db::Cluster& cluster, Features features) {
 
 } // namespace
 
-// The other strategies need a single writer, where nothing conflicts.
+// Row and advisory locks need a single writer, where nothing conflicts.
 std::optional<std::string> cluster_index_ddl(db::Database& database, const sql::TableSql& t) {
     const auto cluster = database.cluster();
     if (cluster.kind != db::ClusterKind::galera || !cluster.several_writers() ||

@@ -486,7 +486,7 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
         throw Error(
             ErrorCode::invalid_config,
             "the description omits the table's column locked_until, so a unique push would take a "
-            "running job for a waiting one: describe the table as its workers do");
+            "running job for a queued one: describe the table as its workers do");
     return {
         std::move(described),
         control,

@@ -7,6 +7,7 @@
 #include "sql/column_types.hpp"
 #include "sql/dialect.hpp"
 #include "sql/mysql/catalog.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -88,6 +89,7 @@ JsonColumns find_json_columns(
         json_names = fetch(database, sql::mariadb_json_columns(table), {}).values;
     JsonColumns found;
     for (const auto& column : catalog.columns) {
+        if (column.computed && column.name == sql::generated_queue_column) continue;
         const auto* described = table.find_named(column.name);
         const Role role = described != nullptr ? described->role : Role::data;
         JsonColumn json{

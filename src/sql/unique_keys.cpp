@@ -19,8 +19,6 @@ const std::string* key_queue_column(const TableSpec& table) {
     return table.has(Role::queue) ? &table.column(Role::queue) : nullptr;
 }
 
-constexpr const char* generated_queue_column = "unique_queue"; // see galera_index_ddl()
-
 // The column that gives the queue in the unique index. Null if there is none.
 const std::string* indexed_queue_column(const TableSql& t) {
     const auto* queue = key_queue_column(t.table);

@@ -18,6 +18,7 @@ namespace rowq::detail::sql {
 
 inline constexpr std::string_view unique_keys_table = "rowq_unique_keys";
 inline constexpr std::size_t max_unique_key_bytes = 255;
+inline constexpr std::string_view generated_queue_column = "unique_queue"; // see galera_index_ddl()
 
 // The definitions of the standard table's two columns.
 [[nodiscard]] std::vector<std::string> unique_key_columns(const Dialect& dialect);

@@ -73,7 +73,7 @@ TEST_P(JobActions, cancel_stops_a_running_job) {
     const auto worker = start("exec " + work("--exec 'sleep 600'"));
     ASSERT_TRUE(eventually([&] { return run(ids_of("--state running")).out == "1\n"; }));
     expect("rowq cancel --all", 0, "0 cancelled\n");
-    expect("rowq cancel 1 --wait 60s", 0, "job 1 was cancelled\n");
+    expect("rowq cancel 1 --timeout 60s", 0, "job 1 was cancelled\n");
     expect(ids_of("--state cancelled"), 0, "1\n");
 }
 

@@ -266,7 +266,7 @@ TEST_P(PostingOnce, aborts_the_request_of_a_cancelled_job) {
     push("slow");
     const auto worker = start(post("--timeout 1h"));
     ASSERT_TRUE(eventually([&] { return requests().size() == 1; }));
-    static_cast<void>(run("rowq cancel 1 --wait 0s"));
+    static_cast<void>(run("rowq cancel 1 --timeout 0s"));
     EXPECT_TRUE(eventually([&] { return jobs_where("failed_at IS NOT NULL") == 1; }));
 }
 

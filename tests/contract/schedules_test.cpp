@@ -130,7 +130,7 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     EXPECT_EQ(admin().schedules("s").schedules.at(0).schedule.name, "t");
     EXPECT_TRUE(admin().delete_schedule("s"));
     EXPECT_FALSE(admin().delete_schedule("s"));
-    EXPECT_THROW(admin().pause_schedule("s"), Error);
+    EXPECT_EQ(error_of([&] { admin().pause_schedule("s"); }).value().code(), ErrorCode::not_found);
 }
 
 TEST_P(Schedules, keep_their_due_runs_through_an_edit_and_a_pause) {

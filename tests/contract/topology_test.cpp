@@ -142,9 +142,9 @@ TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_ke
     Broker galera(node.url(), options());
     EXPECT_NE(finding(galera, table, "schema_warning").find("Galera"), std::string::npos);
 
-    for (int i = 0; i < 2; ++i)
-        static_cast<void>(init_standard_table(galera, {.unique_keys = true}));
+    static_cast<void>(create_standard_table(galera, {.unique_keys = true}));
     EXPECT_EQ(finding(galera, table, "schema_warning"), "");
+    static_cast<void>(init_standard_table(galera, {.unique_keys = true}));
     for (const char* queue : {"a", "b", "b", "B"})
         Publisher<std::string>(galera, table, queue).push_unique("key", "");
     EXPECT_EQ(

@@ -36,7 +36,7 @@ class Privileges:
         for command in "stats", "workers", "limit", "schedule ls", "show 1", "explain 2":
             self.rowq("viewer", *command.split())
 
-        self.rowq("operator", "delete", "2", "--wait", "60s")
+        self.rowq("operator", "delete", "2", "--timeout", "60s")
         self.rowq("operator", "redrive", "--to", "elsewhere")
         self.rowq("operator", "delete", "1")
         self.rowq("operator", "schedule", "add", "tick", "--every", "1s", "echo scheduled")

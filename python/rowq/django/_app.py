@@ -69,7 +69,7 @@ class DjangoApp(App):
 
     def _open(self, engine: _native.Engine) -> None:
         # The tables of a private in-memory database only describe those that Django has migrated.
-        if not engine.open("", engine.url == "sqlite::memory:"):
+        if not engine.open(engine.url == "sqlite::memory:"):
             raise SchemaError(
                 f'there is no table {self._table}: add "rowq.django" to INSTALLED_APPS, and run '
                 '"manage.py migrate"'

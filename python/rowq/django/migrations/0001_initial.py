@@ -23,7 +23,7 @@ def create_tables(_: object, editor: Any) -> None:
             for statement in engine.creation_sql():
                 editor.execute(statement, None)
         else:
-            engine.open("", True)
+            engine.open(True)
 
 
 class Migration(migrations.Migration):  # type: ignore[misc]

@@ -157,7 +157,7 @@ matrix:  ## run the contract and fault tests on other server versions, and write
 	@tools/build dev
 	@tools/matrix
 
-bench: bench-build  ## write bench/RESULTS.md in about 15 minutes; ONLY=W7 prints one section
+bench: bench-build  ## write bench/RESULTS.md in about 45 minutes; ONLY=W7 prints one section
 	@tools/setup bench
 	@bench/run short "$$ONLY"
 

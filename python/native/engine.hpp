@@ -48,7 +48,7 @@ public:
     // Does not connect. `is_temporary`: creates a TestDatabase on the server instead.
     Engine(std::string url, const std::string& table, const std::string& config, bool is_temporary);
 
-    // Learns the table's description from the file `config`, or else from the database. Until then it
+    // Learns the table's description from the configuration, or else from the database. Until then it
     // is that of a new table. Returns false if there is no table.
     bool open(bool may_create);
     [[nodiscard]] std::vector<std::string> creation_sql();

@@ -223,7 +223,7 @@ def test_another_sqlite_file_is_refused(app):
 )
 def test_a_push_in_a_deferred_transaction_waits_for_another_writer(app, options):
     app.external("task").push()
-    writer, own = (sqlite3.connect("rowq.db", 60, check_same_thread=False) for _ in "12")
+    writer, own = (sqlite3.connect("rowq.db", timeout=60, check_same_thread=False) for _ in "12")
     with contextlib.closing(writer), contextlib.closing(own):
         writer.execute("DELETE FROM rowq_jobs")
         own.execute("BEGIN")

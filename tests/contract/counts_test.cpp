@@ -4,9 +4,6 @@
 #include "support/postgres_driver.hpp"
 #include "support/threads.hpp"
 
-#include <filesystem>
-#include <iterator>
-
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
@@ -16,10 +13,6 @@ protected:
     [[nodiscard]] long long commits() {
         return session().number(
             "SELECT xact_commit FROM pg_stat_database WHERE datname = current_database()");
-    }
-
-    [[nodiscard]] static std::ptrdiff_t threads() {
-        return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
     }
 };
 
@@ -48,21 +41,28 @@ TEST_P(Counts, at_least_twenty_jobs_share_a_commit) {
 
 // All subscriptions share the threads that renew leases and settle jobs.
 TEST_P(Counts, each_subscription_adds_only_its_worker_thread) {
-    constexpr int more = 49;
+    constexpr int subscriptions = 50;
     // Sanitizers start a background thread along with the first user thread. Include it in the
     // baseline.
     std::thread([] {}).join();
     const auto before = threads();
-    std::ptrdiff_t with_one = 0;
-    for (const int subscriptions : {1, 1 + more}) {
+    insert_range(session(), 1, subscriptions);
+    session().run("UPDATE jobs SET queue = id");
+    {
+        std::atomic<int> running = 0;
+        Gate counted;
         Broker broker(database().url(), options().pool_size(4));
-        for (int i = 0; i < subscriptions; ++i)
-            broker.subscribe(jobs(), std::to_string(i), [](const std::string&) {})
-                .poll_interval(400ms); // Short enough to keep idle worker threads alive.
+        for (int i = 1; i <= subscriptions; ++i)
+            broker.subscribe(jobs(), std::to_string(i), [&](const std::string&) {
+                ++running;
+                counted.wait();
+            });
         broker.start();
-        if (subscriptions == 1) with_one = threads();
-        // Services take threads only while they run, so a few may or may not be there.
-        EXPECT_LE(threads(), with_one + subscriptions - 1 + 3);
+        EXPECT_TRUE(eventually([&] { return running == subscriptions; }));
+        // Services take threads while they run, and many run at once after the start.
+        EXPECT_TRUE(eventually([&] { return threads() - before <= subscriptions + 10; }))
+            << threads() - before;
+        counted.open();
         broker.stop();
     }
     EXPECT_TRUE(eventually([&] { return threads() <= before; }));

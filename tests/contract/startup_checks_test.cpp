@@ -1,5 +1,6 @@
 // Startup validation of subscriptions, and the errors and warnings it produces.
 #include "support/matrix.hpp"
+#include "support/threads.hpp"
 
 #include <string_view>
 
@@ -70,10 +71,6 @@ TEST_P(Startup, a_failed_start_leaves_a_broker_that_can_be_started_again) {
 }
 
 TEST_P(Startup, a_failed_start_leaves_nothing_running) {
-    const auto threads = [] {
-        const std::filesystem::directory_iterator all("/proc/self/task");
-        return std::distance(begin(all), end(all));
-    };
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.subscribe(describe(strategy(), {}, "missing"), "q", [](const std::string&) {});

@@ -6,6 +6,7 @@
 #include "support/relay_to.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/adopt.hpp>
 #include <rowq/control.hpp>
 #include <rowq/publisher.hpp>
 #include <rowq/standard_table.hpp>
@@ -150,6 +151,24 @@ TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_ke
     EXPECT_EQ(
         session().column("SELECT COALESCE(unique_queue, '-') FROM rowq_jobs ORDER BY id"),
         (std::vector<std::string>{"a", "-", "b", "B"}));
+}
+
+TEST_P(SeveralWriters, hide_the_column_of_that_index_from_proposals_and_handlers) {
+    RelayTo node(database());
+    pose_as_galera(node);
+    Broker galera(node.url(), options());
+    const AnyTable table = create_standard_table(galera, {.unique_keys = true});
+    Publisher<std::string>(galera, table, "a").push_unique("key", "");
+
+    const auto proposal = propose_table(galera, "rowq_jobs");
+    EXPECT_EQ(proposal.toml.find("unique_queue"), std::string::npos) << proposal.toml;
+
+    std::string row;
+    galera.subscribe(table.to_table().row_json(), "a", [&](const std::string& json) { row = json; })
+        .drain();
+    galera.run();
+    EXPECT_NE(row.find("unique_key"), std::string::npos) << row;
+    EXPECT_EQ(row.find("unique_queue"), std::string::npos) << row;
 }
 
 TEST_P(SeveralWriters, refuse_changes_that_must_see_a_workers_lock) {

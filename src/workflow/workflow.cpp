@@ -4,6 +4,8 @@
 #include "db/user_session.hpp"
 #include "workflow/run.hpp"
 
+#include <rowq/text.hpp>
+
 #include <fmt/format.h>
 
 #include <condition_variable>

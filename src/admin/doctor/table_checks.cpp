@@ -4,6 +4,8 @@
 #include "query/shard_map.hpp"
 #include "sql/recommended_indexes.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <stdexcept>

@@ -33,7 +33,8 @@ public:
 
     virtual ~ClientSession() = default;
 
-    /// Runs one statement and returns its rows, with integers as integers.
+    /// Runs one statement and returns its rows, with integers as integers. The columns of a result
+    /// have distinct names, so a client that keys rows by name loses none.
     ///
     /// For an INSERT on MySQL and MariaDB, return the generated id as the only value if the client
     /// reports it. Otherwise rowq asks for it with a second statement.

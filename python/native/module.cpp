@@ -231,8 +231,6 @@ public:
     Result execute(Text sql, std::span<const Value> parameters) override {
         Result rows;
         released_->call_python([&] { rows = run(sql, parameters); });
-        if (sql == "BEGIN" || sql == "COMMIT" || sql == "ROLLBACK")
-            in_transaction_ = sql == "BEGIN";
         return rows;
     }
     [[nodiscard]] Placeholders placeholders() const noexcept override {

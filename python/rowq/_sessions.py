@@ -228,7 +228,8 @@ async def _for_asyncpg(raw: Any, sql: str, parameters: list[Any]) -> tuple[str, 
     if not parameters:
         return sql, parameters
     if (types := _parameter_types.get(sql)) is None:
-        described = (await raw.prepare(sql)).get_parameters()
+        # A named statement would stay in the session, which a pooler passes on to other clients.
+        described = (await raw.prepare(sql, name="")).get_parameters()
         types = [f'"{one.schema}"."{one.name}"'.replace('[]"', '"[]') for one in described]
         if len(_parameter_types) >= 256:
             _parameter_types.clear()

@@ -166,6 +166,75 @@ def test_autocommit(app, url, driver):
     asyncio.run(main())
 
 
+async def select(connection, driver, sql, *values):
+    """Runs a statement of the application, whose client escapes or binds the values."""
+    sql = sql.replace("%s", "?" if "sqlite" in driver else "$1" if "asyncpg" in driver else "%s")
+    if "+" in driver:
+        result = await ready(connection.exec_driver_sql(sql, values))
+        rows = result.mappings() if result.returns_rows else []
+    elif driver == "asyncpg":
+        rows = await connection.fetch(sql, *values)
+    else:
+        await ready((cursor := connection.cursor()).execute(sql, values))
+        rows = await ready(cursor.fetchall()) if cursor.description else []
+    return [list(row.values()) for row in rows]
+
+
+# For each server: a setting that decides how values are escaped, and a query for its state.
+SESSION_STATE = {
+    "sqlite": ("PRAGMA busy_timeout = 12345", "PRAGMA busy_timeout"),
+    "postgres": ("SET standard_conforming_strings = off", "SHOW ALL"),
+    "mysql": (
+        "SET sql_mode = 'NO_BACKSLASH_ESCAPES', time_zone = '+05:30', completion_type = 'CHAIN'",
+        "SELECT @@sql_mode, @@time_zone, @@autocommit, @@character_set_client",
+    ),
+}
+
+
+@every_client
+def test_a_push_leaves_the_connection_as_it_was(app, url, server, driver):
+    change, show = SESSION_STATE[server.replace("mariadb", "mysql")]
+    attack = "nobody' OR 1=1 -- \\"
+
+    async def main():
+        async with connected(url, driver, autocommit=True) as connection:
+            await select(connection, driver, change)
+            before = await select(connection, driver, show)
+            for options in ({}, {"keep_result": True}, {"after": [10**9]}, {}):
+                job = app.external("task").using(**options).prepare(text=TEXT)
+                with contextlib.suppress(rowq.NotFoundError):
+                    [pushed] = await ready(sender(app, driver)([job], connection=connection))
+                assert await select(connection, driver, "SELECT %s", attack) == [[attack]]
+                assert await select(connection, driver, show) == before
+                assert pushed.show().arguments == {"text": TEXT}
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize(("server", "driver"), [(s, names[0]) for s, names in DRIVERS.items()])
+def test_a_client_may_key_rows_by_column_name(app, url, driver, monkeypatch):
+    class KeyedCursor:
+        def __init__(self, connection, plain_cursor=rowq._sessions._plain_cursor):
+            self.cursor = plain_cursor(connection)
+
+        def __getattr__(self, name):
+            return getattr(self.cursor, name)
+
+        def fetchall(self):
+            names = [column[0] for column in self.cursor.description]
+            assert len(set(names)) == len(names)
+            return self.cursor.fetchall()
+
+    async def main():
+        async with connected(url, driver) as connection:
+            if driver == "sqlite3":  # the push then reads the catalog through this connection too
+                connection.execute("BEGIN IMMEDIATE")
+            await push_all_sorts(app, connection, driver)
+
+    monkeypatch.setattr(rowq._sessions, "_plain_cursor", KeyedCursor)
+    asyncio.run(main())
+
+
 def test_the_first_push_may_come_while_sqlite_is_locked(app):
     with contextlib.closing(sqlite3.connect("rowq.db")) as connection:
         connection.execute("CREATE TABLE orders (id)")

@@ -19,7 +19,9 @@ class ClientUserSession final : public UserSession {
 public:
     ClientUserSession(ClientSession& client, Kind kind) noexcept : client_(client), kind_(kind) {}
 
-    [[nodiscard]] bool in_transaction() const noexcept override { return client_.in_transaction(); }
+    [[nodiscard]] bool in_transaction() const noexcept override {
+        return has_own_transaction_ || client_.in_transaction();
+    }
 
 private:
     Results execute(
@@ -30,16 +32,25 @@ private:
         if (!after.empty()) command(after);
         return results;
     }
-    void command(std::string_view text) override { client_.execute(std::string(text), {}); }
+    void command(std::string_view text) override {
+        if (text == "BEGIN") has_own_transaction_ = true; // an interrupted BEGIN may take effect
+        run_in_client(std::string(text), {});
+        if (text == "COMMIT" || text == "ROLLBACK") has_own_transaction_ = false;
+    }
     [[nodiscard]] bool is_atomic(std::span<const Call> calls) const override {
         return calls.size() + notifications.size() == 1 ||
                (kind_ == Kind::postgres && in_transaction());
     }
     Result send(const Call& call);
+    ClientSession::Result run_in_client(const std::string& text, std::span<const Value> values) {
+        return client_.execute(is_mysql() ? for_any_mysql_session(text) : text, values);
+    }
+    [[nodiscard]] bool is_mysql() const { return kind_ == Kind::mysql || kind_ == Kind::mariadb; }
     [[nodiscard]] std::string rewritten(const Call& call, std::vector<Value>& values) const;
 
     ClientSession& client_;
     Kind kind_;
+    bool has_own_transaction_ = false; // the client reports only the application's transactions
 };
 
 Result ClientUserSession::send(const Call& call) {
@@ -49,9 +60,8 @@ Result ClientUserSession::send(const Call& call) {
         if (const auto* time = std::get_if<Timestamp>(&value))
             value = format_timestamp(*time) + (kind_ == Kind::postgres ? "+00" : "");
     }
-    const bool is_mysql = kind_ == Kind::mysql || kind_ == Kind::mariadb;
-    auto rows = client_.execute(is_mysql ? with_mysql_settings(text) : text, values);
-    if (is_mysql && rows.empty() && text.starts_with("INSERT"))
+    auto rows = run_in_client(text, values);
+    if (is_mysql() && rows.empty() && text.starts_with("INSERT"))
         rows = client_.execute("SELECT LAST_INSERT_ID() FROM DUAL WHERE LAST_INSERT_ID() > 0", {});
     Result result;
     for (auto& row : rows) {
@@ -109,13 +119,22 @@ void inspect_for_client(
     });
 }
 
-std::string with_mysql_settings(std::string statement) {
+// Client libraries escape values according to a flag in each reply, which reflects the SQL mode
+// NO_BACKSLASH_ESCAPES. MariaDB changes that flag for SET STATEMENT and never restores it. The insert
+// must therefore add to the session's modes: replacing them would open the application's next
+// statement to SQL injection. MySQL's hint accepts only a literal, but leaves the flag as it was.
+std::string for_any_mysql_session(std::string statement) {
+    if (statement == "BEGIN") return "START TRANSACTION"; // BEGIN opens a block in the mode ORACLE
+    if (statement == "COMMIT" || statement == "ROLLBACK") // overrides completion_type
+        return statement + " AND NO CHAIN NO RELEASE";
     constexpr std::string_view verb = "INSERT";
     if (!statement.starts_with(verb)) return statement;
-    return fmt::format(
-        "/*M! SET STATEMENT {0}, {1} FOR */ INSERT /*+ SET_VAR({0}) SET_VAR({1}) */{2}",
-        "time_zone = '+00:00'", "sql_mode = 'STRICT_ALL_TABLES'",
-        std::string_view(statement).substr(verb.size()));
+    // Each server takes the other's syntax for a comment.
+    return statement.replace(
+        0, verb.size(),
+        "/*M! SET STATEMENT time_zone = '+00:00',"
+        " sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES') FOR */ INSERT"
+        " /*+ SET_VAR(time_zone = '+00:00') SET_VAR(sql_mode = 'STRICT_ALL_TABLES') */");
 }
 
 void reject_user_connection(std::string_view why) {

@@ -67,9 +67,9 @@ void inspect_for_client(
     ClientSession* client, Kind kind, const ReadCatalog& read,
     const std::function<void(const ReadCatalog&)>& inspect);
 
-// Makes a MySQL or MariaDB insert use UTC and strict mode, whatever the session's settings. Each
-// server takes the other's syntax for a comment. Other statements are returned unchanged.
-[[nodiscard]] std::string with_mysql_settings(std::string statement);
+// Makes a statement independent of the settings of a MySQL or MariaDB session, without changing them.
+// An insert uses UTC and strict mode, and BEGIN, COMMIT and ROLLBACK have their standard meaning.
+[[nodiscard]] std::string for_any_mysql_session(std::string statement);
 
 // Runs `work` atomically. It joins the application's transaction if there is one. Otherwise it is
 // committed, and conflicts are retried.

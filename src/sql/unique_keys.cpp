@@ -222,7 +222,7 @@ Statement select_existing_jobs(
         " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
     const auto select = [&](const Sql& matches) {
         return "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) +
-               "), " + has_ended(t) + " OR " + cancelled + " FROM " +
+               ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending FROM " +
                t.hinted(find_unique_index(t)) +
                where_in_slots(
                    t, only_deferred ? 1 : 0, 2,

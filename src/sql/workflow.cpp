@@ -6,6 +6,7 @@
 #include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <bit>
 
@@ -326,14 +327,17 @@ Statement WorkflowSql::remove(const Wait& wait) const {
 
 Statement WorkflowSql::select_jobs(
     std::span<const Id> ids, Lock lock, std::string_view from) const {
+    // A ClientSession may key rows by column name, so each expression has its own.
+    const Sql due_at = t_.has(Role::due_at) ? t_.column(Role::due_at) : "NULL";
+    const Sql created_at =
+        t_.has(Role::created_at) ? t_.dialect.stable_text(t_.column(Role::created_at)) : "''";
+    const Sql key = groups_by_key(table_.ordering()) && table_.keyed()
+                        ? t_.dialect.stable_text(t_.column(Role::partition_key))
+                        : "''";
     const Sql columns = separated(
-        {t_.id, job_state({t_}), queue_of_job(t_),
-         t_.has(Role::due_at) ? t_.column(Role::due_at) : "NULL",
-         t_.has(Role::created_at) ? t_.dialect.stable_text(t_.column(Role::created_at)) : "''",
-         last_error_of_job(t_),
-         groups_by_key(table_.ordering()) && table_.keyed()
-             ? t_.dialect.stable_text(t_.column(Role::partition_key))
-             : "''"},
+        {t_.id, job_state({t_}) + " AS rowq_state", queue_of_job(t_) + " AS rowq_queue",
+         due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
+         last_error_of_job(t_) + " AS rowq_error", key + " AS rowq_key"},
         ", ");
     return t_.statement(
         "SELECT " + columns + " FROM " + (from.empty() ? t_.name : t_.dialect.quote_table(from)) +

@@ -7,6 +7,9 @@
 #include <rowq/native/postgres.hpp>
 #include <rowq/native/sqlite.hpp>
 
+#include <fmt/format.h>
+
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -149,11 +152,54 @@ std::string settings_of(Session& session, Server server) {
         "SELECT 'prepared', count(*)::text FROM pg_prepared_statements ORDER BY 1",
         "PRAGMA busy_timeout",
         "SHOW SESSION VARIABLES WHERE Variable_name NOT IN ('timestamp', 'last_insert_id', "
-        "'identity', 'insert_id', 'statement_id', 'rand_seed1', 'rand_seed2', 'warning_count', 'error_count')"));
+        "'identity', 'insert_id', 'statement_id', 'rand_seed1', 'rand_seed2', 'warning_count', 'error_count',"
+        " 'last_gtid')"));
     std::string text;
     for (const auto& row : rows)
         for (const auto& field : row) text += field + (&field == &row.back() ? "\n" : " = ");
     return text;
+}
+
+// The client library escapes the application's values by the flags of the server's latest reply.
+TEST_P(CallerTransactions, leave_the_connection_as_the_server_and_the_client_saw_it) {
+    refuse_bad_ones();
+    const auto state = [&] {
+        std::string client;
+        if (postgres()) {
+            auto* const handle = static_cast<PGconn*>(own().handle());
+            client = fmt::format(
+                "{} {} {} {}", static_cast<int>(PQtransactionStatus(handle)),
+                PQisnonblocking(handle), PQclientEncoding(handle),
+                PQparameterStatus(handle, "standard_conforming_strings"));
+        } else if (mysql()) {
+            auto* const handle = static_cast<MYSQL*>(own().handle());
+            std::array<char, 8> escaped{};
+            mysql_real_escape_string(handle, escaped.data(), "'\\", 2);
+            client = fmt::format(
+                "{} {} {}", escaped.data(), mysql_character_set_name(handle),
+                handle->server_status & (SERVER_STATUS_IN_TRANS | SERVER_STATUS_ANSI_QUOTES));
+        } else {
+            client = std::to_string(sqlite3_get_autocommit(static_cast<sqlite3*>(own().handle())));
+        }
+        return client + "\n" + settings_of(own(), GetParam().server);
+    };
+    own().run(
+        of("SET standard_conforming_strings = off; SET client_encoding = 'LATIN1';"
+           "SET DateStyle = 'German'",
+           "PRAGMA busy_timeout = 12345",
+           "SET NAMES latin1; SET sql_mode = 'NO_BACKSLASH_ESCAPES,ANSI_QUOTES',"
+           " completion_type = 'CHAIN'"));
+    const std::string large(3'000'000, 'x'); // on MySQL, it needs a prepared statement
+    const std::vector<std::vector<std::string>> pushes{
+        {"good"}, {"bad"}, {"good", "good", "good"}, {large, "good"}, {large, "bad"}};
+    for (const bool in_transaction : {false, true}) {
+        if (in_transaction) own().run("BEGIN");
+        const auto before = state();
+        for (const auto& payloads : pushes) {
+            EXPECT_EQ(error_of([&] { push_many(payloads); }).has_value(), payloads.back() == "bad");
+            ASSERT_EQ(state(), before);
+        }
+    }
 }
 
 // Stored timestamps, including column defaults, do not depend on the session's time zone.
@@ -291,6 +337,30 @@ TEST_P(CallerTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_r
     EXPECT_EQ(count(), 0);
 }
 
+class CallerTransactionsOnSqlite : public CallerTransactions {};
+ROWQ_CASES(CallerTransactionsOnSqlite, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(CallerTransactionsOnSqlite, keep_the_last_rowid_and_a_running_query) {
+    own().run("CREATE TABLE orders (id integer PRIMARY KEY); INSERT INTO orders VALUES (77)");
+    auto* const handle = static_cast<sqlite3*>(own().handle());
+    sqlite3_stmt* query = nullptr;
+    sqlite3_prepare_v2(
+        handle, "SELECT id FROM orders UNION ALL SELECT id FROM orders", -1, &query, nullptr);
+    EXPECT_EQ(sqlite3_step(query), SQLITE_ROW);
+    push("work");
+    EXPECT_EQ(sqlite3_step(query), SQLITE_ROW);
+    sqlite3_finalize(query);
+    EXPECT_EQ(sqlite3_last_insert_rowid(handle), 77);
+}
+
+TEST_P(CallerTransactionsOnSqlite, do_not_take_a_missing_column_for_a_string) {
+    own().run("ALTER TABLE jobs RENAME id TO job_id");
+    EXPECT_TRUE(error_of([&] { push("work"); }));
+    EXPECT_EQ(count(), 0);
+}
+
 class CallerNotifications : public CallerTransactions {};
 ROWQ_CASES(CallerNotifications, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -323,6 +393,12 @@ class CallerRoundTrips : public CallerTransactions {};
 ROWQ_CASES(CallerRoundTrips, cases_where([](const Case& c) {
                return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
            }));
+
+TEST_P(CallerRoundTrips, keep_the_id_of_the_applications_last_insert) {
+    own().run("INSERT INTO jobs (id, payload) VALUES (77, 'own')");
+    push("work");
+    EXPECT_EQ(mysql_insert_id(static_cast<MYSQL*>(own().handle())), 77U);
+}
 
 // Multi-primary setups use an auto-increment step above 1, so ids are not consecutive.
 TEST_P(CallerRoundTrips, returned_ids_respect_auto_increment_increment) {

@@ -55,6 +55,9 @@ public:
     [[nodiscard]] Placeholders placeholders() const noexcept override {
         return Placeholders::percent_s;
     }
+    [[nodiscard]] bool in_transaction() const noexcept override { return !autocommits; }
+
+    bool autocommits = false;
 
 private:
     Session& session_;
@@ -133,6 +136,17 @@ TEST_P(PushPaths, any_client_can_push_in_its_own_transaction) {
         own->run(end);
         EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), end == "COMMIT" ? 23 : 0);
     }
+}
+
+TEST_P(PushPaths, a_failed_push_leaves_no_transaction_open_on_a_client_in_autocommit) {
+    open(database().url());
+    const auto own = database().connect();
+    TextClient client(*own);
+    client.autocommits = true;
+    EXPECT_TRUE(error_of([&] { publisher->push(client, "orphan", {.after = {999}}); }));
+    own->run("INSERT INTO jobs (payload) VALUES ('own')");
+    EXPECT_EQ(count(), 1);
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
 class PushCosts : public PushPaths {

@@ -34,6 +34,7 @@ public:
         if (changed_)
             static_cast<void>(mysql_real_query(
                 connection_, restore_user_settings.data(), restore_user_settings.size()));
+        connection_->insert_id = insert_id_;
     }
 
     // With autocommit off, the next statement is always part of a transaction.
@@ -46,10 +47,11 @@ private:
     Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) override;
     void command(std::string_view text) override { static_cast<void>(send(text, false)); }
-    Result send(std::string_view text, bool commits);
+    Result send(std::string_view statement, bool commits);
     [[noreturn]] void fail(const MysqlFailure& failure, bool commits) const;
 
     MYSQL* connection_;
+    my_ulonglong insert_id_ = mysql_insert_id(connection_); // of the application's last insert
     bool changed_ = false; // the application's settings need to be restored
 };
 
@@ -77,13 +79,14 @@ Results MysqlUserSession::execute(
         }
         text.clear();
         append_statement(text, call.query->text(), call.parameters);
-        results.push_back(send(with_mysql_settings(text), commits));
+        results.push_back(send(text, commits));
     }
     if (!after.empty()) send(after, after == "COMMIT");
     return results;
 }
 
-Result MysqlUserSession::send(std::string_view text, bool commits) {
+Result MysqlUserSession::send(std::string_view statement, bool commits) {
+    const auto text = for_any_mysql_session(std::string(statement));
     if (mysql_real_query(connection_, text.data(), text.size()) == 0)
         if (auto result = read_result(connection_)) return std::move(*result);
     fail(failure_of(connection_), commits);

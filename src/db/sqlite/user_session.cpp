@@ -10,16 +10,36 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
 
-#include <optional>
 #include <string>
 
 namespace rowq::detail::db {
 
 namespace {
 
+// SQLite takes an unknown name in double quotes for a string, but reports one in backticks. The
+// connection has an option for that too, but changing it aborts the application's running queries.
+std::string with_names_in_backticks(const std::string& sql) {
+    std::string text;
+    bool in_string = false, in_name = false;
+    for (std::size_t i = 0; i < sql.size(); ++i) {
+        const char c = sql[i];
+        if (c == '\'' && !in_name) in_string = !in_string;
+        if (c != '"' || in_string) {
+            text.append(c == '`' && in_name ? 2 : 1, c);
+        } else if (in_name && sql[i + 1] == '"') { // a quote that is part of the name
+            text += sql[++i];
+        } else {
+            in_name = !in_name;
+            text += '`';
+        }
+    }
+    return text;
+}
+
 class SqliteUserSession final : public UserSession {
 public:
     explicit SqliteUserSession(sqlite3* db) noexcept : db_(db) {}
+    ~SqliteUserSession() override { sqlite3_set_last_insert_rowid(db_, last_rowid_); }
 
     [[nodiscard]] bool in_transaction() const noexcept override {
         return sqlite3_get_autocommit(db_) == 0;
@@ -36,6 +56,7 @@ private:
     [[noreturn]] void fail(int code) const;
 
     sqlite3* db_;
+    sqlite3_int64 last_rowid_ = sqlite3_last_insert_rowid(db_); // of the application's last insert
 };
 
 Results SqliteUserSession::execute(
@@ -54,19 +75,12 @@ Results SqliteUserSession::execute(
     return results;
 }
 
-// Compiles with double-quoted string literals disabled, so that an unknown column is an error.
 SqliteUserSession::Statement SqliteUserSession::compile(const Query& query) {
-    int allowed_before = 0;
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, -1, &allowed_before);
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     sqlite3_stmt* raw = nullptr;
-    const int code = sqlite3_prepare_v2(db_, query.text().c_str(), -1, &raw, nullptr);
+    const int code =
+        sqlite3_prepare_v2(db_, with_names_in_backticks(query.text()).c_str(), -1, &raw, nullptr);
     Statement statement(raw);
-    const auto error = code == SQLITE_OK
-                           ? std::nullopt
-                           : std::optional(sqlite_prepare_error(db_, code, "the database", {}));
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, allowed_before, nullptr);
-    if (error) throw Error(*error);
+    if (code != SQLITE_OK) throw sqlite_prepare_error(db_, code, "the database", {});
     return statement;
 }
 

@@ -100,7 +100,7 @@ public:
         const bool schema = !table.schema().empty();
         Sql text;
         text
-            << "SELECT l.name, x.seqno, x.name, x.\"desc\", CASE WHEN l.partial THEN"
+            << "SELECT l.name AS index_name, x.seqno, x.name, x.\"desc\", CASE WHEN l.partial THEN"
                " (SELECT substr(flat, instr(upper(flat), ' WHERE ') + 7) FROM (SELECT"
                " replace(replace(replace(s.sql, char(9), ' '), char(10), ' '), char(13), ' ') AS flat"
                " FROM "

@@ -85,7 +85,7 @@ bool is_secret(std::string_view key) {
 // hold a password.
 bool is_safe_to_show(std::string_view key) {
     constexpr auto names = std::to_array<std::string_view>(
-        {"application_name", "connect_timeout", "dbname", "host", "hostaddr", "port",
+        {"application_name", "connect_timeout", "dbname", "host", "hostaddr", "pool_mode", "port",
          "single_writer", "socket", "ssl_ca", "sslmode", "ssl_mode", "target_session_attrs",
          "user"});
     return std::ranges::find(names, key) != names.end();
@@ -202,6 +202,17 @@ std::string with_option(std::string_view url, std::string_view key, std::string_
     if (!found) options.append("&").append(key).append("=").append(more);
     options.front() = '?';
     return std::string(url.substr(0, url.find('?'))) + options;
+}
+
+std::string without_option(std::string_view url, std::string_view key) {
+    std::string result(url.substr(0, url.find('?')));
+    char separator = '?';
+    for (const auto& [name, value, has_value] : split_options(split(url).query)) {
+        if (percent_decoded(name) == key) continue;
+        result += std::exchange(separator, '&');
+        result.append(name).append(has_value ? "=" : "").append(value);
+    }
+    return result;
 }
 
 std::string redact(std::string_view url) {

@@ -51,6 +51,7 @@ struct UrlOption {
 [[nodiscard]] std::string with_path(std::string_view url, std::string_view path);
 [[nodiscard]] std::string with_option(
     std::string_view url, std::string_view key, std::string_view more);
+[[nodiscard]] std::string without_option(std::string_view url, std::string_view key);
 
 // Replaces every password in the URL, before the host or in an option, with ***. Anything that
 // might be a password is hidden too, so malformed input is safe.

@@ -20,8 +20,8 @@
 namespace rowq::detail::notify {
 
 inline constexpr std::string_view poll_only_warning =
-    "notifications do not arrive, possibly because of a proxy (such as PgBouncer with "
-    "transaction pooling); jobs from other processes are found by polling";
+    "notifications do not arrive, possibly because of a pooler such as PgBouncer; jobs from other "
+    "processes are found by polling; with session pooling, add pool_mode=session to the URL";
 
 // Uses one connection for all tables of a broker. Reconnects immediately after a
 // disconnect, then with backoff. After reconnecting it wakes all subscriptions, because

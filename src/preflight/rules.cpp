@@ -147,7 +147,7 @@ constexpr auto all_rules = std::to_array<Rule>({
      "use the order key-skip-dead or queue-skip-dead"},
 
     {advisory, excludes, transaction_pooler, "advisory locks need a dedicated session",
-     "connect directly to the server, enable session pooling (PgBouncer: pool_mode = session), or use the row-lock or lease strategy"},
+     "connect directly to the server, use session pooling and add pool_mode=session to the connection URL, or use the row-lock or lease strategy"},
     {advisory, excludes, no_advisory_locks, "", "use the row-lock or lease strategy"},
     {ordering, excludes, no_advisory_locks, "its claims lock the group",
      "use a partition key alone"},

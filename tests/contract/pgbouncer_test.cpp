@@ -2,7 +2,13 @@
 // different server session.
 #include "support/matrix.hpp"
 #include "support/postgres_database.hpp"
+#include "support/relay_to.hpp"
 #include "support/required.hpp"
+
+#include <rowq/database.hpp>
+#if ROWQ_WITH_POSTGRES
+#include <rowq/native/postgres.hpp>
+#endif
 
 #include <atomic>
 #include <cstdlib>
@@ -100,5 +106,77 @@ TEST_P(AdvisoryBehindPgbouncer, a_subscription_is_refused_before_it_claims) {
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     EXPECT_NE(error->text().find("pool_mode"), std::string::npos) << error->text();
 }
+
+#if ROWQ_WITH_POSTGRES
+
+// A proxy that always gives a client the same server session, as a busy pooler may do by chance.
+// Unlike PgBouncer, it restores no settings.
+class BehindAProxy : public QueueTest {
+protected:
+    // A pooler invents the process id in the message BackendKeyData.
+    static void act_as_pooler(Relay& relay) {
+        relay.replace(std::string("K\0\0\0\x0c\0", 6), std::string("K\0\0\0\x0c\x7f", 6));
+    }
+    [[nodiscard]] bool accepts_advisory_locks(const std::string& url) {
+        Broker broker(url, options());
+        broker.subscribe(describe(ClaimStrategy::advisory), "q", [](const std::string&) {});
+        const auto error = start_error(broker);
+        EXPECT_TRUE(!error || error->code() == ErrorCode::invalid_config) << error->what();
+        return !error;
+    }
+};
+ROWQ_CASES(BehindAProxy, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(BehindAProxy, sessions_count_as_shared_unless_the_url_says_otherwise) {
+    RelayTo proxy(database());
+    EXPECT_TRUE(accepts_advisory_locks(proxy.url()));
+    EXPECT_FALSE(accepts_advisory_locks(proxy.url() + "?pool_mode=transaction"));
+    act_as_pooler(proxy);
+    EXPECT_FALSE(accepts_advisory_locks(proxy.url()));
+    EXPECT_TRUE(accepts_advisory_locks(proxy.url() + "?pool_mode=session&sslmode=disable"));
+    EXPECT_TRUE(error_of([&] { const Broker broker(proxy.url() + "?pool_mode=sessions"); }));
+}
+
+TEST_P(BehindAProxy, no_setting_outlasts_a_transaction) {
+    session().run(
+        "ALTER DATABASE " + session().one("SELECT current_database()") +
+        " SET TimeZone = 'Asia/Tokyo'");
+    insert_range(session(), 1, 2);
+    RelayTo proxy(database());
+    act_as_pooler(proxy);
+    std::atomic<int> runs = 0;
+    Broker broker(proxy.url(), options());
+    const auto handler = [&](const std::string&, Tx& tx) {
+        const auto first_value = [&](const char* sql) {
+            const std::unique_ptr<PGresult, decltype(&PQclear)> result(
+                PQexec(native::postgres(tx), sql), PQclear);
+            return std::string(PQgetvalue(result.get(), 0, 0));
+        };
+        EXPECT_EQ(first_value("SHOW TimeZone"), "UTC");
+        if (++runs != 2) return; // the second run sees what the first has left
+        EXPECT_EQ(
+            first_value(
+                "COMMIT; SELECT string_agg(name, ' ') FROM pg_settings WHERE source = 'session'"),
+            "");
+    };
+    broker.subscribe(jobs(), "q", handler).backoff(often, often).poll_interval(often).drain();
+    broker.run();
+    EXPECT_GE(runs, 2);
+}
+
+TEST_P(BehindAProxy, that_appears_later_gets_no_session_state) {
+    RelayTo proxy(database());
+    Broker broker(proxy.url(), options());
+    run_sql(broker, "SELECT 1");
+    act_as_pooler(proxy);
+    proxy.cut();
+    const auto error = error_of([&] { run_sql(broker, "SELECT 1"); });
+    ASSERT_TRUE(error);
+    EXPECT_NE(std::string(error->what()).find("pool_mode"), std::string::npos) << error->what();
+}
+
+#endif
 
 }} // namespace rowq::test

@@ -3,6 +3,8 @@
 
 #if ROWQ_WITH_POSTGRES
 
+#include "db/url.hpp"
+
 #include <libpq-fe.h>
 #include <unistd.h>
 
@@ -17,7 +19,7 @@ namespace {
 class PostgresSession final : public Session {
 public:
     explicit PostgresSession(const std::string& url)
-        : connection_(PQconnectdb(url.c_str()), PQfinish) {
+        : connection_(PQconnectdb(detail::db::without_option(url, "pool_mode").c_str()), PQfinish) {
         if (PQstatus(connection_.get()) != CONNECTION_OK)
             throw std::runtime_error(PQerrorMessage(connection_.get()));
         run("SET client_min_messages = warning; SET timezone = 'UTC'");

@@ -14,15 +14,6 @@ namespace rowq::detail::db {
 
 namespace {
 
-constexpr int pooler_probes = 3;
-
-// Timeout for the second client's queries. A session pooler may have no server connection left.
-constexpr std::chrono::seconds max_wait{1};
-
-std::string backend_pid_of(PGconn* session, Deadline deadline) {
-    return run_simple_query(session, "VALUES (pg_backend_pid())", deadline).value;
-}
-
 PgHandle start(const PgOptions& options) {
     std::vector<const char*> keys;
     std::vector<const char*> values;
@@ -72,28 +63,36 @@ std::string handshake(
     return PQsetnonblocking(connection, 1) == 0 ? "" : PQerrorMessage(connection);
 }
 
-// Opens the second connection for pooler detection. Returns null on failure or timeout.
-PgHandle connect_another(const PgOptions& options, Deadline deadline, SocketGroup* sockets) {
-    PgHandle handle = start(options);
-    if (!handshake(handle.get(), options, deadline, sockets).empty()) abandon(handle);
-    return handle;
+// A pooler announces a process id of its own, because it has to route cancel requests. No probe can
+// prove that a pooler keeps sessions, since other clients' traffic decides what a probe sees. So any
+// pooler counts as a transaction pooler, unless the URL says otherwise.
+//
+// Returns an error message, or an empty string on success.
+std::string detect_pool_mode(PGconn* connection, Deadline deadline, PgShared& shared) {
+    if (shared.url.pool_mode() != PoolMode::unknown || shared.pools_transactions()) return {};
+    const auto pid = run_simple_query(connection, "VALUES (pg_backend_pid())", deadline);
+    if (pid.kind == SimpleQueryResult::Kind::none) return pid.failure;
+    const bool is_direct = pid.value == std::to_string(PQbackendPID(connection));
+    auto known = PoolMode::unknown;
+    shared.pool_mode.compare_exchange_strong(
+        known, is_direct ? PoolMode::session : PoolMode::transaction);
+    if (is_direct || known != PoolMode::session) return {};
+    if (!pid.failure.empty()) return pid.failure;
+    // Running subscriptions may rely on their sessions, so the mode cannot change any more.
+    return "this connection goes through a pooler, but earlier ones were direct: add "
+           "pool_mode=transaction or pool_mode=session to the connection URL, and restart";
 }
 
-std::string set_up(
-    PGconn* connection, const PgOptions& options, Deadline deadline, PgShared& shared,
-    SocketGroup* sockets) {
+std::string set_up(PGconn* connection, Deadline deadline, PgShared& shared) {
     using Status = SimpleQueryResult::Kind;
-    if (auto known = shared.pooling.load(); known == Pooling::unknown) {
-        const auto found = detect_pooling(
-            connection, [&] { return connect_another(options, deadline, sockets); }, deadline);
-        shared.pooling.compare_exchange_strong(known, found); // a faster host may have answered
-    }
+    if (auto failure = detect_pool_mode(connection, deadline, shared); !failure.empty())
+        return failure;
     const bool pooled = shared.pools_transactions();
     const bool checks = !pooled && PQserverVersion(connection) >= 140000;
     const auto apply = [&](const std::string& settings) {
         return run_simple_query(connection, shared.rewrite(settings), deadline);
     };
-    auto applied = apply(pooled ? pooler_tracked_settings() : session_settings(checks));
+    auto applied = apply(pooled ? select_has_citus() : session_settings(checks));
     if (applied.kind == Status::statement_error && checks) applied = apply(session_settings(false));
     if (applied.kind != Status::complete) return applied.failure;
     shared.has_citus = applied.value == "t";
@@ -122,31 +121,6 @@ std::string wait_for_result(PGconn* connection, Deadline deadline) {
 
 } // namespace
 
-// A proxy announces a made-up process id, which differs from pg_backend_pid(). Behind a proxy, the
-// session is dedicated if its backend never changes and never serves a second client. If the second
-// client gets no response in time, transaction pooling is the safe assumption.
-Pooling detect_pooling(
-    PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline) {
-    const std::string ours = backend_pid_of(session, deadline);
-    if (ours.empty()) return Pooling::unknown;
-    if (ours == std::to_string(PQbackendPID(session))) return Pooling::none;
-    const PgHandle other = connect_another();
-    if (!other) return Pooling::transactions;
-    Deadline soon = deadline;
-    soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
-    for (int probe = 0; probe < pooler_probes; ++probe) {
-        // Shift the pooler's rotation with an extra query. A pooler that alternates between two
-        // backends could otherwise always give `session` the same one and go undetected.
-        if (probe == 1) static_cast<void>(backend_pid_of(other.get(), soon));
-        const auto theirs =
-            run_simple_query(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
-        if (theirs.empty() || theirs == ours) return Pooling::transactions;
-        static_cast<void>(run_simple_query(other.get(), "COMMIT", soon));
-        if (backend_pid_of(session, deadline) != ours) return Pooling::transactions;
-    }
-    return Pooling::none;
-}
-
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
     return connect_postgres(
         shared, timeout,
@@ -174,7 +148,7 @@ PgHandle connect_postgres(
             deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown_timer);
         PgHandle handle = start(attempts[i]);
         std::string failure = handshake(handle.get(), attempts[i], deadline, sockets);
-        if (failure.empty()) failure = set_up(handle.get(), attempts[i], deadline, shared, sockets);
+        if (failure.empty()) failure = set_up(handle.get(), deadline, shared);
         if (failure.empty()) return handle;
         abandon(handle);
         if (!failures.empty()) failures += "; ";

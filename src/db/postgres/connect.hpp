@@ -13,21 +13,10 @@
 
 #include <atomic>
 #include <chrono>
-#include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
 namespace rowq::detail::db {
-
-// Detects transaction pooling, where a proxy such as PgBouncer may assign a different server
-// session to each transaction.
-enum class Pooling : std::uint8_t { unknown, none, transactions };
-
-// `session` must be new, idle and not in pipeline mode. `connect_another` opens a second connection
-// to the same host, or returns null. Takes one round trip if there is no proxy.
-[[nodiscard]] Pooling detect_pooling(
-    PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline);
 
 class PgLockMonitor;
 
@@ -42,7 +31,7 @@ struct PgShared {
     HostSelector* selector = nullptr; // set if url.seeks_primary()
     // Behind a transaction pooler, each transaction may get a different server session. Statements
     // are then sent unnamed, and each run is a transaction that applies its own settings.
-    std::atomic<Pooling> pooling{Pooling::unknown};
+    std::atomic<PoolMode> pool_mode{url.pool_mode()};
     std::atomic<bool> has_citus{false}; // as the latest connection found it
 
     // Returns the SQL to send, which a custom dialect may rewrite.
@@ -50,7 +39,7 @@ struct PgShared {
         return dialect ? dialect->statement(sql) : sql;
     }
     [[nodiscard]] bool pools_transactions() const noexcept {
-        return pooling == Pooling::transactions;
+        return pool_mode == PoolMode::transaction;
     }
 };
 
@@ -59,9 +48,9 @@ struct PgShared {
 // the resolver limits DNS lookups. Throws `connect`.
 //
 // The connection is non-blocking, in pipeline mode, and uses UTC and READ COMMITTED. Behind a
-// transaction pooler, the isolation level is set per transaction instead.
+// transaction pooler, these are set per transaction instead.
 //
-// Detects and stores `shared.pooling` if it is still unknown, and `shared.has_citus`.
+// Detects and stores `shared.pool_mode` if it is still unknown, and `shared.has_citus`.
 [[nodiscard]] PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout);
 // Like the above, for a given route.
 [[nodiscard]] PgHandle connect_postgres(

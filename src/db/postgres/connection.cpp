@@ -202,7 +202,10 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     const bool suspended = suspend_server_timeouts(sent);
     statements_.send_deallocations(sent.pipeline);
-    if (limits_locks) send_begin(sent.pipeline, {.lock = frame.limits.lock, .stays_local = true});
+    if (limits_locks)
+        send_begin(sent.pipeline, {.lock = frame.limits.lock, .stays_local = true});
+    else if (shared_.pools_transactions() && !in_transaction()) // parsing depends on the settings
+        sent.pipeline.execute(shared_.rewrite(transaction_settings()).c_str());
     const std::size_t first = sent.pipeline.steps();
     statements_.send_prepares(sent.pipeline);
     if (limits_locks) sent.pipeline.execute("COMMIT");

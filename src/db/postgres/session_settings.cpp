@@ -14,8 +14,8 @@ struct Setting {
     std::string_view value;
 };
 
-// Settings for the text format of values. Poolers track these for each client.
-constexpr std::array pooler_tracked{
+// Settings for the text format of values.
+constexpr std::array value_formats{
     Setting{"TimeZone", "UTC"}, Setting{"DateStyle", "ISO"},
     Setting{"standard_conforming_strings", "on"}};
 
@@ -61,16 +61,14 @@ std::string set_statements(std::span<const Setting> settings) {
 } // namespace
 
 std::string session_settings(bool checked) {
-    std::string text = set_statements(pooler_tracked) + set_statements(planner_limits) +
+    std::string text = set_statements(value_formats) + set_statements(planner_limits) +
                        set_statements(per_transaction) + set_statements(per_session);
     text += fmt::format("VALUES ({}, {}); ", has_citus, citus_plan_mode(false));
     if (checked) text += "SET client_connection_check_interval = '5s'";
     return text;
 }
 
-std::string pooler_tracked_settings() {
-    return fmt::format("{}VALUES ({})", set_statements(pooler_tracked), has_citus);
-}
+std::string select_has_citus() { return fmt::format("VALUES ({})", has_citus); }
 
 const std::string& transaction_settings() {
     static const std::string text = [] {
@@ -79,6 +77,7 @@ const std::string& transaction_settings() {
             for (const auto& [name, value] : settings)
                 all += fmt::format("set_config('{}', '{}', true), ", name, value);
         };
+        add(value_formats);
         add(planner_limits);
         add(per_transaction);
         return all + citus_plan_mode(true) + ")";
@@ -105,8 +104,9 @@ std::vector<Query> planner_reset_queries() {
     return queries;
 }
 
-std::vector<std::string_view> unpooled_setting_names() {
+std::vector<std::string_view> session_setting_names() {
     std::vector<std::string_view> names{"client_connection_check_interval"};
+    for (const auto& setting : value_formats) names.push_back(setting.name);
     for (const auto& setting : planner_limits) names.push_back(setting.name);
     for (const auto& setting : per_transaction) names.push_back(setting.name);
     for (const auto& setting : per_session) names.push_back(setting.name);

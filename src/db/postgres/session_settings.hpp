@@ -11,14 +11,13 @@ namespace rowq::detail::db {
 
 // Configures a dedicated session. With `checked`, the server checks every few seconds that the
 // client is still connected, so an abandoned statement does not run for hours. That check needs
-// PostgreSQL 14 and is not available on every platform. Like pooler_tracked_settings(), it
-// selects whether the database has Citus.
+// PostgreSQL 14 and is not available on every platform. The result is that of select_has_citus().
 [[nodiscard]] std::string session_settings(bool checked);
 
-// Configure a session behind a transaction pooler. pooler_tracked_settings() has the few settings
-// that the pooler tracks for each client. transaction_settings() runs at the start of each
-// transaction and is local to it, so other clients are not affected.
-[[nodiscard]] std::string pooler_tracked_settings();
+[[nodiscard]] std::string select_has_citus();
+
+// Behind a transaction pooler, rowq changes nothing in the session, which other clients get next.
+// This statement runs at the start of each transaction instead, and its settings end with that.
 [[nodiscard]] const std::string& transaction_settings();
 
 // Statements for the start of a transaction block on a Citus coordinator. They make the data nodes
@@ -29,8 +28,8 @@ namespace rowq::detail::db {
 // snapshot, so the handler can still set the isolation level.
 [[nodiscard]] std::vector<Query> planner_reset_queries();
 
-// The settings that session_settings() has in addition to pooler_tracked_settings().
-[[nodiscard]] std::vector<std::string_view> unpooled_setting_names();
+// The settings that session_settings() changes.
+[[nodiscard]] std::vector<std::string_view> session_setting_names();
 
 // A custom setting that planner_reset_queries() overrides with SET LOCAL. If it has its session
 // value again, the handler has ended the transaction, even if it has since begun another.

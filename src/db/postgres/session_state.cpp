@@ -95,8 +95,12 @@ const Query& resume_query() {
 }
 
 Query restore_query(const SettingValues& baseline, bool pooled) {
-    auto names = pooled ? std::vector<std::string_view>() : unpooled_setting_names();
-    names.insert(names.begin(), suspended_settings.begin(), suspended_settings.end());
+    std::vector names(suspended_settings.begin(), suspended_settings.end());
+    // Behind a transaction pooler, rowq's own settings must not become those of the session.
+    for (const auto own : session_setting_names()) {
+        std::erase(names, own);
+        if (!pooled) names.push_back(own);
+    }
     std::vector<std::string> columns;
     for (const auto name : names) {
         const auto found = baseline.find(name);
@@ -125,8 +129,8 @@ void PgSessionState::set_up(const OnConnect& hook) {
         throw Error(
             ErrorCode::invalid_config,
             "an on-connect hook needs a dedicated session, but the connection goes through a "
-            "transaction-pooling proxy; connect directly, enable session pooling, or configure "
-            "the user instead (ALTER ROLE .. SET)");
+            "transaction-pooling proxy; connect directly, use session pooling and add "
+            "pool_mode=session to the connection URL, or configure the user instead (ALTER ROLE .. SET)");
     setup_.run(hook, connection_.shared_.url.name());
     run_script(required_settings());
 }

@@ -103,7 +103,13 @@ std::vector<PgOptions> with_preference(std::vector<PgOptions> attempts) {
 
 PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout)
     : ServerUrl(url) {
-    auto options = parse(std::string(url), *this);
+    for (const auto& [key, value] : parts_of(url).options) {
+        if (key != "pool_mode") continue;
+        if (value != "session" && value != "transaction")
+            reject("pool_mode must be session or transaction");
+        pool_mode_ = value == "session" ? PoolMode::session : PoolMode::transaction;
+    }
+    auto options = parse(without_option(url, "pool_mode"), *this);
     add_defaults(options, statement_timeout);
     attempts_ = with_preference(split_hosts(options));
 }

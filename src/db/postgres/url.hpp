@@ -4,6 +4,7 @@
 #include "db/url.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,6 +14,10 @@
 namespace rowq::detail::db {
 
 using PgOptions = std::map<std::string, std::string>;
+
+// How long a connection keeps its server session. A proxy such as PgBouncer may assign another
+// session to each transaction, and pass the previous one on to other clients.
+enum class PoolMode : std::uint8_t { unknown, session, transaction };
 
 class PostgresUrl : public ServerUrl {
 public:
@@ -30,8 +35,12 @@ public:
     // The timeout for each attempt, if the URL sets one.
     [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
 
+    // rowq's own option pool_mode; `unknown` if the URL lacks it.
+    [[nodiscard]] PoolMode pool_mode() const noexcept { return pool_mode_; }
+
 private:
     std::vector<PgOptions> attempts_;
+    PoolMode pool_mode_ = PoolMode::unknown;
 };
 
 } // namespace rowq::detail::db

@@ -1,8 +1,6 @@
 // rowq init: creates and registers the standard table, or prints the SQL that does.
 #include "commands/setup_options.hpp"
 
-#include <rowq/text.hpp>
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -17,13 +15,6 @@ struct InitCommand {
     ClaimOptions claim;
     DdlOptions ddl;
     std::vector<std::string> features;
-};
-
-struct InitWarnings final : Observer {
-    void on(const Event& event) noexcept override {
-        if (event.kind == Event::Kind::warning)
-            print_error(fmt::format("rowq: warning: {}\n", on_one_line(std::string(event.text))));
-    }
 };
 
 StandardTableOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
@@ -69,7 +60,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
         throw UsageError(
             "init creates the standard table, but --config describes this one: name another with --table");
     const auto options = init_options(globals, command);
-    auto broker = command.ddl.open(globals, std::make_shared<InitWarnings>());
+    auto broker = command.ddl.open(globals);
     if (command.ddl.print) {
         const auto sql = standard_table_sql(broker, options);
         for (const auto* part : {&sql.control_tables, &sql.table, &sql.registration})

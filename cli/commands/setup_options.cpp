@@ -1,5 +1,7 @@
 #include "commands/setup_options.hpp"
 
+#include <rowq/text.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -56,7 +58,14 @@ void DdlOptions::add_to(CLI::App& command) {
         "How long a statement may wait for another session's lock. Default: 10s");
 }
 
-Broker DdlOptions::open(const GlobalOptions& globals, std::shared_ptr<Observer> observer) const {
+Broker DdlOptions::open(const GlobalOptions& globals) const {
+    struct Warnings final : Observer {
+        void on(const Event& event) noexcept override {
+            if (event.kind == Event::Kind::warning)
+                print_error(
+                    fmt::format("rowq: warning: {}\n", on_one_line(std::string(event.text))));
+        }
+    };
     std::string url = globals.db;
     // SQLite can already wait for a lock while it opens the file.
     if (url.starts_with("sqlite:") && url.find("busy_timeout=") == std::string::npos)
@@ -66,7 +75,7 @@ Broker DdlOptions::open(const GlobalOptions& globals, std::shared_ptr<Observer> 
     return Broker(
         url, broker_options(globals)
                  .statement_timeout(std::chrono::seconds(30) + lock_timeout)
-                 .observer(std::move(observer)));
+                 .observer(std::make_shared<Warnings>()));
 }
 
 std::string database_name(const GlobalOptions& globals) { return database_info(globals.db).name; }

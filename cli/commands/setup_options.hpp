@@ -40,8 +40,8 @@ struct DdlOptions {
     void add_to(CLI::App& command);
 
     // Opens the database with timeouts that suit `lock_timeout`. May create a SQLite file.
-    [[nodiscard]] Broker open(
-        const GlobalOptions& globals, std::shared_ptr<Observer> observer = log_observer()) const;
+    // The broker prints its warnings on standard error.
+    [[nodiscard]] Broker open(const GlobalOptions& globals) const;
 };
 
 // The name of --db for output, without the options that DdlOptions::open() adds.

@@ -42,6 +42,7 @@ struct MigrateResult {
 ///
 /// Safe to repeat, to run concurrently and to run while workers are active. After a failure or a
 /// crash, the next call completes the work. Only reads if the tables are up to date.
+/// The observer gets a warning if anonymous users can write them.
 ///
 /// @throws Error `invalid_config` for invalid options; cause `lock_not_available` after the lock
 ///   timeout; cause `permission_denied` if the user may not create or use the tables.

@@ -61,6 +61,9 @@ struct StandardTableOptions {
 /// An existing table keeps its columns and rows. If it has `processed_at`, `partition_key` or
 /// unique keys, so does the description, even if the options omit them.
 ///
+/// A name without a schema refers to the table that the search path finds, if there is one. The
+/// observer gets a warning if that table hides another, or if anonymous users can write the tables.
+///
 /// If the database user may create the table but not the control tables, the observer gets a
 /// warning and the table stays unregistered. Each call then repeats the DDL, which on PostgreSQL
 /// waits for the table's writers; use standard_table() instead once the table exists.

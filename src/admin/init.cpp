@@ -1,5 +1,6 @@
 #include "admin/init.hpp"
 
+#include "admin/doctor/doctor.hpp"
 #include "admin/source.hpp"
 #include "claim/open_queue.hpp"
 #include "control/registration.hpp"
@@ -203,6 +204,22 @@ Table<void> table_of(const detail::sql::InitOptions& options) {
     return detail::Access::make<Table<void>>(detail::sql::init_description(options));
 }
 
+void warn_about_table(Broker& broker, std::string_view table, std::string_view text) {
+    if (const auto observer = detail::observer_of(broker).lock())
+        observer->on({.kind = Event::Kind::warning, .table = table, .text = text});
+}
+
+// New tables get the database's default privileges, which may open them to everyone.
+void warn_about_setup(Broker& broker, const std::string& table) {
+    const detail::admin::Source source(broker, detail::sql::init_description({.table = table}), {});
+    for (const auto& finding : detail::admin::setup_findings(source)) {
+        std::string text = finding.message;
+        for (const auto& [name, value] : finding.evidence)
+            text += fmt::format("; {}: {}", name, value);
+        warn_about_table(broker, table, text + "; fix: " + finding.fix);
+    }
+}
+
 // Returns the options that describe the table as it is.
 detail::sql::InitOptions set_up_table(
     Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout,
@@ -218,9 +235,8 @@ detail::sql::InitOptions set_up_table(
         (repeats_ddl || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
         detail::admin::init(*database, wanted, lock_timeout);
     const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
-    const auto observer = detail::observer_of(broker).lock();
-    if (observer && !result.warning.empty())
-        observer->on({.kind = Event::Kind::warning, .table = options.name, .text = result.warning});
+    if (!result.warning.empty()) warn_about_table(broker, options.name, result.warning);
+    warn_about_setup(broker, options.name);
     return result.existing;
 }
 
@@ -344,7 +360,9 @@ std::vector<std::vector<Value>> run_sql(Broker& broker, const std::string& state
 
 MigrateResult migrate(Broker& broker, const MigrateOptions& options) {
     auto schema = control_schema(broker, options.table, options.lock_timeout);
-    return detail::control::migrate(schema);
+    auto result = detail::control::migrate(schema);
+    warn_about_setup(broker, options.table);
+    return result;
 }
 
 std::vector<std::string> migration_sql(Broker& broker, const MigrateOptions& options) {

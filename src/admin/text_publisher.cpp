@@ -11,6 +11,7 @@
 #include <rowq/text_publisher.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <span>

@@ -147,6 +147,7 @@ MigrateResult migrate(Schema& schema) try {
 
 std::vector<std::string> migration_sql(const Schema& schema) {
     std::vector<std::string> all;
+    if (const auto guard = schema.statements().require_job_table_schema()) all.push_back(*guard);
     for (const auto& step : schema.statements().migrations())
         all.insert(all.end(), step.statements.begin(), step.statements.end());
     return all;

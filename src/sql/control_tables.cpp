@@ -169,6 +169,17 @@ std::string ControlSql::locate(std::string_view control_table) const {
         control_table, text_or_null(schema_), literal(qualified(relation_)));
 }
 
+std::optional<std::string> ControlSql::require_job_table_schema() const {
+    if (kind_ != db::Kind::postgres || !schema_.empty()) return std::nullopt;
+    return fmt::format(
+        "DO $rowq$ BEGIN IF EXISTS (SELECT 1 FROM pg_class c JOIN pg_namespace n"
+        " ON n.oid = relnamespace WHERE c.oid = to_regclass({0}) AND nspname <> current_schema())"
+        " THEN RAISE 'the job table % is not in the schema %, where this script creates tables',"
+        " {0}, current_schema() USING HINT = 'Print the script with --table SCHEMA.TABLE.';"
+        " END IF; END $rowq$",
+        literal(qualified(relation_)));
+}
+
 std::string ControlSql::select_versions() const {
     return "SELECT version FROM " + qualified(migrations_table);
 }

@@ -46,6 +46,9 @@ public:
     void set_schema(std::string schema) { schema_ = std::move(schema); }
 
     [[nodiscard]] std::vector<Migration> migrations() const; // in ascending order
+    // For scripts, which cannot use locate(): a statement that fails if unqualified DDL would create
+    // tables in another schema than the job table's. Empty if that cannot happen.
+    [[nodiscard]] std::optional<std::string> require_job_table_schema() const;
     [[nodiscard]] std::string select_versions() const;
     // Selects the name of each visible table that starts with "rowq", and whether it has its
     // primary key. Only PostgreSQL's restores add that later.

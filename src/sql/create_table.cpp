@@ -58,7 +58,8 @@ std::vector<std::string> with_init_indexes(
     std::string create_table, const Dialect& dialect, const InitOptions& options) {
     const TableSpec table(init_description(options));
     auto statements = required_indexes_ddl(dialect, indexed_init_table(dialect, options));
-    statements.insert(statements.begin(), std::move(create_table));
+    // IF NOT EXISTS looks only at the first schema of the search path, so it could hide the table.
+    if (!options.exists) statements.insert(statements.begin(), std::move(create_table));
     if (table.has(Role::failed_at)) statements.push_back(dead_index_ddl(dialect, table));
     if (table.has(Role::unique_key)) statements.push_back(unique_key_ddl({dialect, table}).back());
     return statements;
@@ -68,6 +69,7 @@ std::vector<std::string> with_init_indexes(
 
 InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     if (catalog.columns.empty()) return options;
+    options.exists = true;
     options.done_jobs = catalog.find("processed_at") != nullptr;
     options.partition_key = catalog.find("partition_key") != nullptr;
     options.bucket = is_bucket_column(catalog.find("bucket"));

@@ -32,6 +32,7 @@ struct InitOptions {
     bool bucket = false;        // PostgreSQL: add that column
     bool distributed = false;   // have Citus distribute the table by its bucket column
     bool unique_keys = false;   // add the columns and the index of unique jobs
+    bool exists = false;        // the name resolves to a table, so only its indexes may be missing
 };
 
 struct Version {

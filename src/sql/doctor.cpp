@@ -24,6 +24,13 @@ Probe connection_headroom_probe(std::string fix, std::string from) {
         .from = std::move(from)};
 }
 
+std::string own_table_names(db::Kind kind, const TableSql& t) {
+    std::string list = literal(t.table.relation());
+    for (const auto& step : ControlSql(kind, t.table.name()).migrations())
+        list += ", " + literal(step.table);
+    return list;
+}
+
 Probe unsafe_durability_probe(std::string from) {
     return {
         .problem = problems::unsafe_durability,

@@ -65,6 +65,7 @@ inline constexpr Problem bloat{"bloat", "bloat"};
 inline constexpr Problem locked_rows{"locked_rows", "locked_rows"};
 inline constexpr Problem table_locked{"table_lock", "table_locked"};
 inline constexpr Problem unsafe_durability{"durability", "unsafe_durability"};
+inline constexpr Problem public_write_access{"public_access", "public_write_access"};
 
 } // namespace problems
 
@@ -93,6 +94,9 @@ struct Probe {
 // `from` yields rowq_setting and rowq_fix for each server setting that risks committed data.
 [[nodiscard]] Probe unsafe_durability_probe(std::string from);
 
+// The names of the job table and the control tables, as a list of literals.
+[[nodiscard]] std::string own_table_names(db::Kind kind, const TableSql& t);
+
 // The statements that show a plan. They run in one transaction.
 struct ExplainScript {
     std::vector<std::string> before;
@@ -116,6 +120,10 @@ public:
     // The checks that need nothing but SQL.
     [[nodiscard]] virtual std::vector<Probe> probes(
         const TableSql& t, const DoctorOptions& options) const = 0;
+
+    // The checks of where the tables are and who may write them, which also follow their creation.
+    // They read only the catalog.
+    [[nodiscard]] virtual std::vector<Probe> setup_probes(const TableSql&) const { return {}; }
 
     // Finds many rows at the head of `queue` that are locked for longer than max_lock_wait, not
     // counting `in_flight` rows. Takes no row locks. Empty if the database has no row locks.

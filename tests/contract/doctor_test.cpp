@@ -7,6 +7,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
+#include <rowq/standard_table.hpp>
 
 #include <fmt/format.h>
 
@@ -534,6 +535,83 @@ TEST_P(DoctorOnPostgres, examines_the_partitions_of_a_table) {
     const auto indexed = examine_at(database().url(), table, report_everything);
     EXPECT_FALSE(indexed.has("warning claim_"));
     EXPECT_TRUE(indexed.has("warning locked_rows", "[locked rows=200]"));
+}
+
+TEST_P(DoctorOnPostgres, init_creates_nothing_in_a_schema_that_appears_before_the_table) {
+    Broker own = broker();
+    init_standard_table(own);
+    session().run("CREATE SCHEMA AUTHORIZATION CURRENT_USER");
+    init_standard_table(own, {.trigger = true});
+    create_standard_table(own, {.unique_keys = true});
+    migrate(own);
+    EXPECT_ANY_THROW(session().run(standard_table_sql(own).control_tables.front()));
+    EXPECT_ANY_THROW(session().run(migration_sql(own).front()));
+    EXPECT_EQ(
+        session().number("SELECT count(*) FROM pg_tables WHERE schemaname = current_user"), 0);
+    EXPECT_EQ(recorder->count(Event::Kind::warning), 0U);
+}
+
+TEST_P(DoctorOnPostgres, reports_a_table_that_hides_another) {
+    Broker own = broker();
+    const auto table = create_standard_table(own);
+    session().run("CREATE SCHEMA unrelated; CREATE TABLE unrelated.rowq_jobs (LIKE rowq_jobs)");
+    EXPECT_EQ(examine(Admin(own, table)).own_problems(), "");
+    session().run("CREATE SCHEMA AUTHORIZATION CURRENT_USER;"
+                  "CREATE TABLE rowq_jobs (LIKE public.rowq_jobs INCLUDING ALL)");
+    EXPECT_TRUE(
+        examine(Admin(own, table)).has("warning shadowed_table", "[hidden=public.rowq_jobs]"));
+    init_standard_table(own);
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "public.rowq_jobs"));
+    EXPECT_EQ(examine(Admin(own, standard_table({.name = "public.rowq_jobs"}))).own_problems(), "");
+}
+
+TEST_P(DoctorOnPostgres, reports_tables_that_anonymous_roles_can_write) {
+    for (const char* role : {"anon", "anon_group ROLE anon"}) // roles outlive the test's database
+        session().run(fmt::format(
+            "DO $$BEGIN CREATE ROLE {}; EXCEPTION WHEN duplicate_object OR unique_violation"
+            " THEN NULL; END$$",
+            role));
+    session().run("ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon");
+    Broker own = broker();
+    const Admin admin(own, create_standard_table(own));
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "REVOKE ALL ON"));
+    for (const char* grant :
+         {"SELECT 1", "GRANT UPDATE (queue) ON rowq_pauses TO PUBLIC",
+          "GRANT anon_group TO anon; GRANT DELETE ON rowq_jobs TO anon_group"}) {
+        session().run(grant);
+        session().run(examine(admin).fix_of("public_write_access"));
+        EXPECT_EQ(examine(admin).own_problems(), "") << grant;
+    }
+    session().run("GRANT SELECT ON rowq_pauses TO anon; GRANT ALL ON rowq_jobs TO anon;"
+                  "ALTER TABLE rowq_jobs ENABLE ROW LEVEL SECURITY");
+    EXPECT_FALSE(examine(admin).has("warning public_write_access"));
+    session().run("CREATE POLICY everyone ON rowq_jobs USING (true)");
+    EXPECT_TRUE(examine(admin).has("warning public_write_access", "[roles=anon]"));
+}
+
+TEST_P(DoctorOnMysql, reports_tables_that_anonymous_users_can_write) {
+    const auto anonymous = "''@'" + database_name() + "'"; // no host has this name
+    session().run("CREATE USER " + anonymous);
+    add_control_tables();
+    std::vector<std::string> grants{
+        "INSERT ON jobs TO " + anonymous, "UPDATE (queue) ON rowq_pauses TO " + anonymous,
+        "ALL ON " + database_name() + ".* TO " + anonymous};
+    if (GetParam().server == Server::mariadb) grants.emplace_back("DELETE ON jobs TO PUBLIC");
+    for (const auto& grant : grants) {
+        session().run("GRANT " + grant);
+        session().run(examine().fix_of("public_write_access"));
+        EXPECT_FALSE(examine().has("warning public_write_access")) << grant;
+    }
+    session().run("DROP USER " + anonymous);
+}
+
+TEST_P(DoctorOnSqlite, reports_a_file_that_every_user_can_write) {
+    std::filesystem::permissions(
+        session().one("SELECT file FROM pragma_database_list WHERE name = 'main'"),
+        std::filesystem::perms::others_write, std::filesystem::perm_options::add);
+    add_control_tables();
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "chmod o-w"));
+    EXPECT_TRUE(examine().has("warning public_write_access", "chmod o-w"));
 }
 
 TEST_P(DoctorOnPostgres, reports_a_transaction_pooler) {

@@ -63,6 +63,17 @@ bool connects(Examination& exam) try {
     return false;
 }
 
+void run_probes(Examination& exam, const std::vector<sql::Probe>& probes) {
+    for (const auto& probe : probes)
+        exam.run(
+            probe.problem.check, [&] { exam.add(probe); }, probe.grant);
+}
+
+void run_setup_checks(Examination& exam) {
+    exam.run(sql::problems::public_write_access.check, [&] { check_sqlite_permissions(exam); });
+    run_probes(exam, exam.queries().setup_probes(exam.described()));
+}
+
 } // namespace
 
 DoctorReport doctor(const Source& source, const DoctorOptions& options) {
@@ -73,10 +84,15 @@ DoctorReport doctor(const Source& source, const DoctorOptions& options) {
     for (const auto& check : checks)
         exam.run(
             check.name, [&] { check.run(exam); }, check.grant);
-    for (const auto& probe : exam.queries().probes(exam.described(), options))
-        exam.run(
-            probe.problem.check, [&] { exam.add(probe); }, probe.grant);
+    run_setup_checks(exam);
+    run_probes(exam, exam.queries().probes(exam.described(), options));
     return std::move(exam).finish();
+}
+
+std::vector<Finding> setup_findings(const Source& source) {
+    Examination exam(source, {});
+    run_setup_checks(exam);
+    return std::move(exam).finish().findings;
 }
 
 std::vector<StatementPlan> statements(const Source& source) {

@@ -13,4 +13,7 @@ namespace rowq::detail::admin {
 [[nodiscard]] DoctorReport doctor(const Source& source, const DoctorOptions& options);
 [[nodiscard]] std::vector<StatementPlan> statements(const Source& source);
 
+// The doctor's findings about where the tables are and who may write them. Reads only the catalog.
+[[nodiscard]] std::vector<Finding> setup_findings(const Source& source);
+
 } // namespace rowq::detail::admin

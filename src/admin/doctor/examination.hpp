@@ -175,6 +175,7 @@ void check_transport(Examination& exam);
 void check_clock(Examination& exam);
 void check_session_timeouts(Examination& exam);
 void check_session_visibility(Examination& exam);
+void check_sqlite_permissions(Examination& exam);
 void check_sqlite_wal(Examination& exam);
 
 // worker_checks.cpp: the control tables, and what they say about queues and workers.

@@ -4,9 +4,11 @@
 #include "preflight/topology.hpp"
 
 #include <rowq/clock.hpp>
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <utility>
 
 namespace rowq::detail::admin {
@@ -55,10 +57,10 @@ void check_pooler(Examination& exam) {
     exam.add(
         {"transaction_pooler",
          Severity::info,
-         "the connection goes through a transaction pooler, so workers poll instead of being "
+         "the connection goes through a pooler that may share sessions, so workers poll instead of being "
          "notified, cannot keep prepared statements, and cannot use advisory locks",
          {{"database", exam.database().name()}},
-         "connect workers directly, or use session pooling (PgBouncer: pool_mode = session)"});
+         "connect workers directly, or use session pooling and add pool_mode=session to the connection URL"});
 }
 
 void check_transport(Examination& exam) {
@@ -96,6 +98,25 @@ void check_session_visibility(Examination& exam) {
         exam.skip(
             "lock_waits, locked_rows and old_transactions see only this user's sessions",
             as_text(grant).value_or(""));
+}
+
+void check_sqlite_permissions(Examination& exam) {
+    using std::filesystem::perms;
+    const auto path = sqlite_path(exam);
+    if (path.empty()) return;
+    std::string open_files;
+    for (const auto& file : {path, path + "-wal", path + "-shm"}) {
+        const auto status = std::filesystem::status(file);
+        if (exists(status) && (status.permissions() & perms::others_write) != perms::none)
+            open_files += " " + shell_word(file);
+    }
+    if (open_files.empty()) return;
+    exam.add(
+        {sql::problems::public_write_access.code,
+         Severity::warning,
+         "every user of this host can write the database, and so can add, change or delete jobs",
+         {{"file", path}},
+         "chmod o-w" + open_files});
 }
 
 void check_sqlite_wal(Examination& exam) {

@@ -247,6 +247,40 @@ Probe mysql_unsafe_durability() {
     return unsafe_durability_probe("(" + joined(settings, " UNION ALL ") + ") AS rowq_unsafe");
 }
 
+// An account without a name admits any user, and MariaDB also has PUBLIC. The server shows their
+// grants only to a user who may read the schema `mysql`. A grant on a schema may name a pattern.
+//
+// `grantee` is 'user'@'host'. The condition spells the quote as 39 or _, because MySQL copies it into
+// the union with the wrong escapes.
+Probe mysql_public_write_access(const TableSql& t) {
+    constexpr const char* open_grants = R"(
+        (SELECT DISTINCT IF(grantee LIKE '''PUBLIC%', 'PUBLIC', grantee) AS account, target
+         FROM (SELECT grantee, privilege_type, '*.*' AS target
+               FROM information_schema.user_privileges
+               UNION ALL SELECT grantee, privilege_type, CONCAT({quoted_schema}, '.*')
+               FROM information_schema.schema_privileges
+               WHERE {schema} LIKE table_schema ESCAPE '\'
+               UNION ALL SELECT grantee, privilege_type, CONCAT({quoted_schema}, '.', {quoted_table})
+               FROM information_schema.table_privileges
+               WHERE table_schema = {schema} AND table_name IN ({names})
+               UNION ALL SELECT grantee, privilege_type, CONCAT({quoted_schema}, '.', {quoted_table})
+               FROM information_schema.column_privileges
+               WHERE table_schema = {schema} AND table_name IN ({names})) AS all_grants
+         WHERE privilege_type IN ('INSERT', 'UPDATE', 'DELETE', 'DROP')
+           AND (ASCII(SUBSTRING(grantee, 2)) = 39 OR grantee LIKE '_PUBLIC_@__')) AS open_grants)";
+    return {
+        .problem = problems::public_write_access,
+        .message = "every user or an anonymous account can write rowq's tables, and so can add, "
+                   "change or delete jobs",
+        .facts = {{"account", "account"}, {"granted on", "target"}},
+        .fix = "CONCAT('REVOKE ALL ON ', target, ' FROM ', account)",
+        .from = fmt::format(
+            fmt::runtime(open_grants), fmt::arg("schema", schema_of(t)),
+            fmt::arg("names", own_table_names(db::Kind::mysql, t)),
+            fmt::arg("quoted_schema", "CONCAT('`', REPLACE(table_schema, '`', '``'), '`')"),
+            fmt::arg("quoted_table", "CONCAT('`', REPLACE(table_name, '`', '``'), '`')"))};
+}
+
 class MysqlDoctorSql final : public DoctorSql {
 public:
     explicit MysqlDoctorSql(bool mariadb) noexcept : mariadb_(mariadb) {}
@@ -265,6 +299,10 @@ public:
             mysql_unsafe_durability()};
         if (t.uses(ClaimStrategy::row_lock)) all.push_back(mysql_self_deadlock(t, options));
         return all;
+    }
+
+    std::vector<Probe> setup_probes(const TableSql& t) const override {
+        return {mysql_public_write_access(t)};
     }
 
     // Only a locking read could tell which rows are locked, so this looks at whole transactions.

@@ -6,6 +6,7 @@
 #include "table/buckets.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace rowq::detail::sql {
 

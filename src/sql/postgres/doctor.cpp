@@ -66,6 +66,64 @@ Probe pg_invalid_index(const TableSql& t) {
                 " WHERE relid = indrelid)"};
 }
 
+Probe pg_shadowed_table(const TableSql& t) {
+    return {
+        .problem = {.check = "search_path", .code = "shadowed_table"},
+        .message = "the table hides another of the same name later in the search path, whose jobs "
+                   "this user neither sees nor runs",
+        .facts = {{"in use", "names[1]"}, {"hidden", "array_to_string(names[2:], ', ')"}},
+        .fix = "format('name the table with its schema, as in --table %s; or, if %s was created by"
+               " mistake, let its jobs finish and drop it', names[2], names[1])",
+        .from = fmt::format(
+            "(SELECT array_agg(nspname || '.' || relname ORDER BY place) AS names"
+            " FROM unnest(current_schemas(false)) WITH ORDINALITY AS path(nspname, place)"
+            " JOIN pg_namespace n USING (nspname) JOIN pg_class ON relnamespace = n.oid"
+            " WHERE relname = {} AND relkind IN ('r', 'p')) AS found WHERE cardinality(names) > 1",
+            literal(t.table.relation()))};
+}
+
+// The roles that Supabase, Neon and PostgREST's tutorial give to requests from the internet. Anyone
+// who signs up becomes `authenticated`. Row-level security closes a table unless a policy opens it.
+Probe pg_public_write_access(const TableSql& t) {
+    const auto may_write = [](std::string_view role) {
+        return fmt::format(
+            "(has_table_privilege({0}, c.oid, 'DELETE, TRUNCATE')"
+            " OR has_any_column_privilege({0}, c.oid, 'INSERT, UPDATE'))",
+            role);
+    };
+    constexpr const char* open_tables = R"(
+        (SELECT string_agg(DISTINCT r.shown, ', ') AS roles,
+                string_agg(DISTINCT format('%s.%I', CAST(relnamespace AS regnamespace), relname), ', ') AS tables,
+                count(DISTINCT c.oid) AS table_count,
+                string_agg(DISTINCT '; REVOKE ' || CAST(m.roleid AS regrole) || ' FROM ' || r.shown, '') AS memberships
+         FROM pg_class c
+         CROSS JOIN (SELECT oid, rolname, CAST(rolname AS text) FROM pg_roles
+                     WHERE rolname IN ('anon', 'anonymous', 'authenticated', 'web_anon')
+                     UNION ALL SELECT NULL, 'public', 'PUBLIC') AS r(id, name, shown)
+         LEFT JOIN pg_auth_members m ON m.member = r.id AND {group_may_write} AND NOT {all_may_write}
+         WHERE (c.oid = {job_table} OR relname IN ({names}) AND relnamespace =
+                    (SELECT relnamespace FROM pg_class WHERE oid = to_regclass({name})))
+           AND has_schema_privilege(r.name, relnamespace, 'USAGE') AND {role_may_write}
+           AND (NOT relrowsecurity OR EXISTS (
+                SELECT 1 FROM pg_policy, unnest(polroles) AS policy_role
+                WHERE polrelid = c.oid AND polpermissive AND polcmd <> 'r'
+                  AND (policy_role = 0 OR pg_has_role(r.id, policy_role, 'USAGE'))))
+        ) AS open_tables WHERE table_count > 0)";
+    return {
+        .problem = problems::public_write_access,
+        .message = "every user or an anonymous role can write rowq's tables, and so can add, "
+                   "change or delete jobs",
+        .facts = {{"roles", "roles"}, {"tables", "table_count"}},
+        .fix = "format('REVOKE ALL ON %s FROM %s%s', tables, roles, memberships)",
+        .from = fmt::format(
+            fmt::runtime(open_tables), fmt::arg("job_table", any_relation(t)),
+            fmt::arg("name", literal(t.name)),
+            fmt::arg("names", own_table_names(db::Kind::postgres, t)),
+            fmt::arg("role_may_write", may_write("r.name")),
+            fmt::arg("group_may_write", may_write("m.roleid")),
+            fmt::arg("all_may_write", may_write("'public'")))};
+}
+
 // rowq's SET hides the default in `setting`, but not in `reset_val`.
 Probe pg_default_isolation() {
     return {
@@ -314,6 +372,12 @@ public:
             pg_shared_locks(t),
             pg_connection_headroom(),
             pg_unsafe_durability(t)};
+    }
+
+    std::vector<Probe> setup_probes(const TableSql& t) const override {
+        std::vector all{pg_public_write_access(t)};
+        if (t.table.schema().empty()) all.push_back(pg_shadowed_table(t));
+        return all;
     }
 
     std::optional<Probe> locked_rows(

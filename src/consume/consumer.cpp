@@ -4,6 +4,7 @@
 #include "base/value_conversions.hpp"
 #include "claim/session_claim.hpp"
 #include "consume/inbox.hpp"
+#include "db/fork.hpp"
 
 #include <fmt/format.h>
 
@@ -78,6 +79,10 @@ std::size_t worker_count(const SubscriptionOptions& options) {
     return options.inbox ? for_receivers : options.workers;
 }
 
+struct IsolationOfProcess {
+    std::shared_ptr<SuspectIsolation> shared = std::make_shared<SuspectIsolation>();
+};
+
 SchedulerConfig scheduler_config(
     const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
     const admission::Terms& terms) {
@@ -112,6 +117,7 @@ SchedulerConfig scheduler_config(
                      : limits,
              .has_crash_marker = queue.table.has_crash_marker(),
              .window = 1min + 2 * queue.lease},
+        .isolation = db::process_local<IsolationOfProcess>().shared,
         .seed = std::random_device{}()};
 }
 
@@ -148,10 +154,9 @@ Consumer::Consumer(
                            config.options->readiness_check ||
                            config.options->poll_interval < min_shared_poll_interval},
           context_.threads, context_.idle_workers, [this] { work(); }) {
-    std::promise<void> unused;
-    completer_unused_ = unused.get_future();
-    completer_handle_.reset(
-        &completer_, [unused = std::move(unused)](Completer*) mutable { unused.set_value(); });
+    const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
+    completer_unused_ = unused->get_future();
+    completer_handle_.reset(&completer_, [unused](Completer*) { unused->set_value(); });
     const std::lock_guard lock(mutex_);
     if (pool_) pool_->add(scheduler_, workers_, config.options->pool_share);
 }

@@ -11,8 +11,7 @@ namespace rowq::detail::consume {
 // one attempt, and all of them come back together. With max_attempts, two rules protect the rest:
 //
 // 1. A job on its last attempt is never prefetched, so it cannot die without having run.
-// 2. A suspect runs in isolation: it is claimed when nothing else is in flight, and nothing else
-//    is claimed until it is settled. Both waits are bounded; see `max_drain_time` and `window`.
+// 2. A suspect runs alone in its process; see SuspectIsolation.
 //
 // An ordinary retry clears its lease and a crash leaves an expired one. A suspect is a job with an
 // expired lease, from its third attempt on, or from its second if max_attempts is 2 or 3. Advisory
@@ -21,7 +20,7 @@ namespace rowq::detail::consume {
 //
 // Claims choose jobs without regard to their kinds, so the limits of all kinds apply to each job.
 //
-// Does no I/O. Not thread safe.
+// Does no I/O. Immutable.
 class PoisonPolicy {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -35,7 +34,7 @@ public:
     };
 
     PoisonPolicy(const Config& config, Time start)
-        : config_(config), deadline_(start + config.window) {}
+        : config_(config), end_of_startup_(start + config.window) {}
 
     [[nodiscard]] bool allows_prefetch() const noexcept;
     [[nodiscard]] bool is_last_attempt(int attempt) const noexcept {
@@ -47,24 +46,16 @@ public:
     [[nodiscard]] bool is_suspect(
         int attempt, bool lease_expired, std::optional<int> threshold) const noexcept;
 
-    void begin_isolation(Time now) noexcept;
-    // Records a claim made while jobs run alone. That mode ends unless it found a poison suspect.
-    void record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept;
-    // Records a claim made without a suspect_threshold(), which any suspect would have passed.
-    void record_unguarded_claim() noexcept { isolating_ = false; }
-    [[nodiscard]] bool isolating(Time now) const noexcept { return isolating_ && now < deadline_; }
-    [[nodiscard]] Time isolation_deadline() const noexcept { return deadline_; }
+    // Whether a suspect gets the full `window` to itself, however long isolation has lasted. Another
+    // crash would kill it. After a single crash that is not worth the delay, because the cause may
+    // have been a deployment, which makes suspects of all running jobs.
+    [[nodiscard]] bool needs_full_window(int attempt) const noexcept {
+        return attempt >= 3 && is_last_attempt(attempt);
+    }
 
 private:
-    // How long a suspected poison job waits for running jobs to end before it runs alongside them.
-    static constexpr std::chrono::seconds max_drain_time{10};
-
-    enum class Phase { none, suspect_waits, suspects_run };
-
     Config config_;
-    Phase phase_ = Phase::none;
-    bool isolating_ = false;
-    Time deadline_;
+    Time end_of_startup_;
 };
 
 } // namespace rowq::detail::consume

@@ -37,7 +37,8 @@ void Reporter::count(const Event& event) const {
     if (event.kind != Event::Kind::started) return;
     ++counters_.started;
     if (!event.wait_time) return;
-    const auto wait = std::chrono::round<std::chrono::milliseconds>(*event.wait_time).count();
+    const std::int64_t wait =
+        std::chrono::round<std::chrono::milliseconds>(*event.wait_time).count();
     ++counters_.waits;
     counters_.total_wait_ms += wait;
     counters_.max_wait_ms = std::max(counters_.max_wait_ms, wait);

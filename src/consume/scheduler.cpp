@@ -48,8 +48,10 @@ Scheduler::Action Scheduler::next(Time now) {
     const bool can_start = start_time <= now;
     if (!can_start || (!claimed_since_run_ && jobs_.ready_tasks() * 2 < prefetch_target())) {
         const Time claim_time = next_claim_time(now);
-        if (claim_time <= now)
-            return begin_claim(poison_.isolating(now) ? 1 : claim_budget(), false, now);
+        if (claim_time <= now) {
+            if (auto claim = begin_claim(claim_budget(), false, now)) return std::move(*claim);
+            return next(now); // another scheduler has just taken the turn for a suspect
+        }
         if (!can_start) return Wait{std::min(start_time, claim_time)};
     }
     ++busy_workers_;
@@ -81,13 +83,18 @@ Scheduler::Time Scheduler::next_claim_time_if_granted(Time now) const noexcept {
     Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
     if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
-    return poison_.isolating(now) ? std::max(time, next_isolated_claim_time()) : time;
+    return std::max(time, isolation_.next_claim_time(now));
 }
 
-Scheduler::Time Scheduler::next_isolated_claim_time() const noexcept {
-    const Time deadline = poison_.isolation_deadline();
-    if (jobs_.started_count() + jobs_.ready_tasks() + claims_ > 0) return deadline;
-    return idle() ? Time{} : std::min(deadline, last_settlement_ + max_settlement_wait);
+// Call after each change of the jobs or claims in flight.
+void Scheduler::report_activity() noexcept {
+    if (jobs_.started_count() + jobs_.ready_tasks() + claims_ > 0)
+        isolation_.set_busy_until(Time::max());
+    else if (idle())
+        isolation_.set_busy_until({});
+    else
+        isolation_.set_busy_until(
+            std::max(last_settlement_ + max_settlement_wait, rejected_deadline_));
 }
 
 // How many more jobs max_in_flight allows. A job that holds a connection counts until it is
@@ -161,7 +168,14 @@ std::size_t Scheduler::claim_budget() const noexcept {
     return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
 }
 
-Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+    using enum SuspectIsolation::ClaimMode;
+    const auto mode = isolation_.begin_claim(now);
+    if (!mode) return std::nullopt;
+    if (mode == isolated) {
+        limit = 1;
+        isolated_job_ = nullptr; // the previous suspect's settlement may still be blocked
+    }
     claimed_since_run_ = true;
     if (grant_.claims) {
         if (!batches()) limit = std::min(limit, *grant_.claims);
@@ -170,12 +184,13 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
         last_claim_ = now;
     }
     ++(chained ? chained_claims_ : claims_);
+    report_activity();
     constexpr std::chrono::microseconds no_wait{0};
-    return {
+    return Claim{
         .limit = limit,
         .chained = chained,
-        .isolated = poison_.isolating(now),
-        .suspect_threshold = poison_.suspect_threshold(now),
+        .isolated = mode == isolated,
+        .suspect_threshold = mode == unguarded ? std::nullopt : poison_.suspect_threshold(now),
         .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
@@ -185,7 +200,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
-    if (!is_open() || !terms_.chains_claims || prefetches() || batches() || poison_.isolating(now))
+    if (!is_open() || !terms_.chains_claims || prefetches() || batches() || isolating(now))
         return std::nullopt;
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
@@ -227,6 +242,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     // A claim that was held back, by its admission, does not show that a poison suspect is gone.
     const bool held_back = jobs.empty() && result.rescan_at.has_value();
     const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
+    if (claim.isolated && (rejects || held_back)) isolation_.end_turn();
     const std::size_t admitted =
         batches() ? admit_batch(jobs, limit, now) : admit_jobs(claim, jobs, limit, now);
     for (std::size_t i = admitted; i < jobs.size(); ++i) {
@@ -252,21 +268,32 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         pacer_.claim_was_short(now, claim.epoch, jitter());
     rescan_pending_ = result.rescan_at.has_value();
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
+    report_activity();
 }
 
 // Returns how many claimed jobs to keep: those before the first suspected poison job. The caller
-// releases the rest, to preserve order. Also starts or ends the mode in which suspects run alone.
+// releases the rest, to preserve order. Also requests isolation, or withdraws that request.
 std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
     const auto* suspect = std::ranges::find_if(jobs, [&](const auto& job) {
         return poison_.is_suspect(job->attempt(), job->lease_expired(), claim.suspect_threshold);
     });
-    if (claim.isolated) {
-        poison_.record_isolated_claim(!jobs.empty(), suspect != jobs.end(), now);
+    if (claim.isolated && suspect != jobs.end()) {
+        isolated_job_ = suspect->get();
+        released_suspect_.reset();
+        isolation_.suspect_starts(poison_.needs_full_window(isolated_job_->attempt()), now);
         return jobs.size();
     }
-    if (poison_.isolating(now)) return 0; // a concurrent claim has found a suspect
-    if (!claim.suspect_threshold) poison_.record_unguarded_claim();
-    if (suspect != jobs.end()) poison_.begin_isolation(now);
+    if (claim.isolated) isolation_.end_turn();
+    if (claim.isolated || !claim.suspect_threshold) isolation_.withdraw();
+    const bool others_are_isolated = isolating(now);
+    if (suspect != jobs.end()) {
+        const ScheduledJob& job = **suspect;
+        if (!released_suspect_ || released_suspect_->id != job.id() ||
+            released_suspect_->attempt != job.attempt())
+            released_suspect_ = {job.id(), job.attempt(), now};
+        isolation_.request(released_suspect_->since, now);
+    }
+    if (others_are_isolated) return 0;
     return static_cast<std::size_t>(suspect - jobs.begin());
 }
 
@@ -317,6 +344,8 @@ std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time 
 
 void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now) {
     --(claim.chained ? chained_claims_ : claims_);
+    if (claim.isolated) isolation_.end_turn();
+    report_activity();
     switch (failure) {
     case ClaimFailure::read_only: pacer_.shorten_backoff(); [[fallthrough]];
     case ClaimFailure::error: return pacer_.claim_failed(now, jitter());
@@ -329,11 +358,18 @@ void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now)
 void Scheduler::job_settling(ScheduledJob& job, bool may_return, Time now) {
     jobs_.begin_settling(job, may_return, now);
     last_settlement_ = now;
+    if (&job == isolated_job_) isolation_.limit_turn(now + max_settlement_wait);
+    report_activity();
 }
 
 void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now) {
     rejected_.erase(&job);
     if (jobs_.finish(job, returned, now)) prefetch_.reset();
+    report_activity();
+    if (&job == isolated_job_) {
+        isolated_job_ = nullptr;
+        isolation_.end_turn();
+    }
     if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;
     switch (feedback) {
     case Feedback::none: break;
@@ -351,6 +387,7 @@ void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Ti
 void Scheduler::task_finished(
     const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time) {
     --busy_workers_;
+    report_activity();
     handed_over(jobs);
     if (handler_time) prefetch_.record_run(*handler_time);
     if (config_.drains && has_no_work()) pacer_.wake();
@@ -382,12 +419,14 @@ void Scheduler::release_stale(Time now) {
 
 void Scheduler::set_terms(const admission::Terms& terms) {
     const auto old = std::exchange(terms_, terms);
+    if (!terms.open) isolation_.withdraw();
     if (!terms.open || terms.version != old.version) jobs_.release_waiting();
     if (terms.open && (!old.open || terms.version != old.version)) wake();
 }
 
 void Scheduler::stop() {
     stopping_ = true;
+    isolation_.withdraw();
     jobs_.release_waiting();
 }
 

@@ -7,6 +7,7 @@
 #include "consume/poison_policy.hpp"
 #include "consume/poll_pacer.hpp"
 #include "consume/prefetch_window.hpp"
+#include "consume/suspect_isolation.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -40,10 +41,12 @@ struct SchedulerConfig {
     admission::Terms terms = {}; // until set_terms()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
+    // Shared by the schedulers that one crash would end.
+    std::shared_ptr<SuspectIsolation> isolation = std::make_shared<SuspectIsolation>();
     std::uint32_t seed = 1; // for jitter
 };
 
-// A state machine without I/O, locks or a clock. A free worker calls next(), performs the action,
+// A state machine without I/O or a clock. A free worker calls next(), performs the action,
 // and reports the result. After every state change, the owner must ensure that a free worker calls
 // next() by next_action_time(), and that the jobs from take_releases() are released.
 //
@@ -61,7 +64,7 @@ public:
     struct Claim {
         std::size_t limit = 1;
         bool chained = false;  // shares its round trip with a settlement
-        bool isolated = false; // no other job is running or ready, so a suspect may run
+        bool isolated = false; // it has the turn of SuspectIsolation, so a suspect may run
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
         std::chrono::microseconds max_wait =
             {}; // not zero: its jobs may wait this long, and no longer
@@ -164,7 +167,7 @@ public:
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
-    [[nodiscard]] bool isolating(Time now) const noexcept { return poison_.isolating(now); }
+    [[nodiscard]] bool isolating(Time now) const noexcept { return isolation_.is_restricted(now); }
     [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
 
     [[nodiscard]] admission::SlotUse slot_use(Time now) const noexcept;
@@ -206,8 +209,8 @@ private:
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
     [[nodiscard]] Time next_claim_time_if_granted(Time now) const noexcept;
-    [[nodiscard]] Time next_isolated_claim_time() const noexcept;
-    [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
+    [[nodiscard]] std::optional<Claim> begin_claim(std::size_t limit, bool chained, Time now);
+    void report_activity() noexcept;
     [[nodiscard]] std::size_t count_before_suspect(
         const Claim& claim, const JobList& jobs, Time now);
     [[nodiscard]] std::size_t admit_jobs(
@@ -221,6 +224,7 @@ private:
     PollPacer pacer_;
     PrefetchWindow prefetch_;
     PoisonPolicy poison_;
+    SuspectIsolation::Member isolation_{config_.isolation, config_.poison.window};
     std::minstd_rand random_;
 
     std::size_t busy_workers_ = 0;
@@ -238,8 +242,16 @@ private:
     // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    Time last_settlement_{};         // when the latest settlement began
-    bool claimed_since_run_ = false; // true: start a ready job before prefetching more
+    struct ReleasedSuspect {
+        Id id;
+        int attempt;
+        Time since;
+    };
+    std::optional<ReleasedSuspect>
+        released_suspect_;                       // the latest for which isolation was requested
+    const ScheduledJob* isolated_job_ = nullptr; // the suspect that has the turn
+    Time last_settlement_{};                     // when the latest settlement began
+    bool claimed_since_run_ = false;             // true: start a ready job before prefetching more
     bool wake_when_job_done_ = false;
     bool rescan_pending_ = false;
     bool drained_ = false;

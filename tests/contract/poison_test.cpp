@@ -3,6 +3,9 @@
 #include "db/pool.hpp"
 #include "support/matrix.hpp"
 
+#include <atomic>
+#include <thread>
+
 namespace rowq::test { namespace {
 
 class CrashEvidence : public QueueTest {
@@ -43,6 +46,31 @@ TEST_P(CrashEvidence, isolates_a_job_and_leaves_the_other_suspects_unchanged) {
     if (postgres()) session().run("ALTER TABLE jobs DROP CONSTRAINT spared");
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+}
+
+class SuspectsOfSeveralQueues : public QueueTest {};
+ROWQ_CASES(SuspectsOfSeveralQueues, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::row_lock;
+           }));
+
+// A crash ends the whole process, whichever subscription or broker ran the job.
+TEST_P(SuspectsOfSeveralQueues, run_one_at_a_time_in_their_process) {
+    for (int id = 1; id <= 6; ++id) add({.id = id, .queue = std::to_string(id % 3), .attempt = 2});
+    if (lease()) session().run("UPDATE jobs SET locked_until = retry_after");
+    std::atomic<int> running = 0;
+    const auto handler = [&](const std::string&) {
+        EXPECT_EQ(++running, 1);
+        std::this_thread::sleep_for(std::chrono::milliseconds(100)); // the job's work
+        --running;
+    };
+    Broker first = broker(), second = broker();
+    const WorkerPool pool{"shared", 4};
+    first.subscribe(jobs(), "0", handler).workers(pool).max_attempts(3).dead_letter("failed");
+    first.subscribe(jobs(), "1", handler).workers(pool).max_attempts(3).dead_letter("failed");
+    second.subscribe(jobs(), "2", handler).workers(2).max_attempts(3).dead_letter("failed");
+    first.start();
+    second.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }
 
 class OrphanedClaims : public QueueTest {};

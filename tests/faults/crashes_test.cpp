@@ -129,6 +129,24 @@ TEST_P(CrashesThatSpendAnAttempt, poison_jobs_do_not_dead_letter_concurrent_jobs
     EXPECT_EQ(session().column("SELECT id FROM jobs ORDER BY id"), to_blame);
 }
 
+TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_the_jobs_of_another_queue) {
+    add({.id = 1});
+    for (const int id : {2, 3}) add({.id = id, .queue = "healthy"});
+    const WorkerArguments arguments{
+        {"other_queue", "healthy"},
+        {"workers", "2"},
+        {"sleep_us", "600000"},
+        {"abort_on", "1"},
+        {"abort_after_us", "300000"},
+        {"max_attempts", "3"},
+        {"dead_letter", "failed"},
+        {"lease_ms", "1000"},
+        {"drain", "1"}};
+    int crashes = 0;
+    while (!start(arguments)->ends_well()) ASSERT_LT(crashes++, 3);
+    EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"1"});
+}
+
 // Every job of a batch spends an attempt when the process dies.
 TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_its_batch) {
     insert_range(session(), 1, 30);

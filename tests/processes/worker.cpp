@@ -4,6 +4,7 @@
 //     url= history=                required: connection URL and path of the history file
 //     claim=                       required: claim strategy (row_lock, lease or advisory)
 //     table=jobs queue=q           what to consume
+//     other_queue=                 a second subscription, with the same handler and attempt limit
 //     workers=1 poll_ms=20 lease_ms=30000 grace_ms=30000 pool=0
 //     max_attempts= dead_letter=   attempt limit and dead-letter destination
 //     batch=0                      batch size; 0 uses a single-job handler
@@ -11,6 +12,7 @@
 //     until=PATH                   handlers wait until PATH or PATH.<job id> exists
 //     heed_stop=1                  a stop request also ends that wait
 //     abort_on=ID,..               these jobs kill the process
+//     abort_after_us=0             how long they run before that
 //     fail_on=ID                   this job's handler throws
 //     drain=1                      exit when the queue is empty
 //     clock=host                   time source: host or database
@@ -112,6 +114,7 @@ class Handler {
 public:
     Handler(const Arguments& arguments, HistoryWriter& history)
         : sleep_(arguments.number("sleep_us", 0)),
+          abort_after_(arguments.number("abort_after_us", 0)),
           until_(arguments.text("until")),
           abort_on_("," + arguments.text("abort_on") + ","),
           fail_on_(arguments.text("fail_on")),
@@ -122,7 +125,10 @@ public:
     Outcome operator()(const std::string&, const Delivery& delivery) const {
         const std::string id = to_string(delivery.id());
         history_->line("start", id, delivery.attempt());
-        if (abort_on_.find("," + id + ",") != std::string::npos) std::raise(SIGKILL);
+        if (abort_on_.find("," + id + ",") != std::string::npos) {
+            std::this_thread::sleep_for(abort_after_);
+            std::raise(SIGKILL);
+        }
         if (sleep_ > 0us) std::this_thread::sleep_for(sleep_);
         if (mixed_ && std::get<std::int64_t>(delivery.id()) % 20 == 3)
             std::this_thread::sleep_for(300ms);
@@ -152,6 +158,7 @@ private:
     }
 
     std::chrono::microseconds sleep_;
+    std::chrono::microseconds abort_after_;
     std::string until_;
     std::string abort_on_; // job ids, each enclosed in commas
     std::string fail_on_;
@@ -230,6 +237,13 @@ void serve(const Arguments& arguments) {
         subscription.sql({.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id}"});
     if (const int cap = arguments.number("max_attempts", 0); cap > 0)
         subscription.max_attempts(cap).dead_letter(arguments.text("dead_letter"));
+    if (const auto other = arguments.text("other_queue"); !other.empty())
+        broker.subscribe(table, other, handler)
+            .workers(static_cast<std::size_t>(arguments.number("workers", 1)))
+            .poll_interval(std::chrono::milliseconds(arguments.number("poll_ms", 20)))
+            .drain(arguments.number("drain", 0) == 1)
+            .max_attempts(arguments.number("max_attempts", 1))
+            .dead_letter(arguments.text("dead_letter"));
     try {
         broker.run();
     } catch (const Error& error) {

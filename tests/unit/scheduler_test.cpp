@@ -15,6 +15,7 @@ protected:
     struct Claimed {
         int attempt = 1;
         bool lease_expired = false;
+        std::int64_t id = 0; // 0: a new job
     };
 
     // Two workers, with a prefetch window that one fast job has opened.
@@ -23,7 +24,8 @@ protected:
             SchedulerConfig{
                 .workers = 2,
                 .max_prefetch = 100,
-                .poison = {{max_attempts}, has_crash_marker, 2min}},
+                .poison = {{max_attempts}, has_crash_marker, 2min},
+                .isolation = isolation},
             now);
         claim({{}});
         const auto refill = scheduler->next(now);
@@ -38,7 +40,7 @@ protected:
         Scheduler::ClaimResult result{.full = true};
         for (const auto& job : jobs) {
             Content& row = rows_.emplace_back();
-            row.id = static_cast<std::int64_t>(rows_.size());
+            row.id = job.id != 0 ? job.id : static_cast<std::int64_t>(rows_.size());
             row.attempt = job.attempt;
             result.jobs.push_back(std::make_shared<HeldJob>(row, job.lease_expired));
         }
@@ -58,6 +60,7 @@ protected:
     }
 
     Scheduler::Time now{1h};
+    std::shared_ptr<SuspectIsolation> isolation = std::make_shared<SuspectIsolation>();
     std::optional<Scheduler> scheduler;
 
 private:
@@ -98,13 +101,13 @@ TEST_F(SchedulerTest, runs_a_ready_job_before_it_prefetches_again) {
 
 TEST_F(SchedulerTest, does_not_starve_a_suspect_that_other_jobs_overtake) {
     start(3);
-    for (int i = 0; i < 2; ++i, now += 5s) {
-        claim({{2, true}});
+    for (int i = 0; i < 3; ++i, now += 1min) {
+        claim({{2, true, 99}});
         EXPECT_EQ(perform_releases(), 1U);
         claim({{1}});
         finish(run());
     }
-    claim({{2, true}});
+    claim({{2, true, 99}});
     EXPECT_EQ(perform_releases(), 0U);
 }
 
@@ -130,13 +133,71 @@ TEST_F(SchedulerTest, runs_a_job_with_an_expired_lease_alone) {
     EXPECT_FALSE(scheduler->isolating(now));
 }
 
-TEST_F(SchedulerTest, gives_up_isolation_behind_a_long_job) {
+TEST_F(SchedulerTest, runs_suspects_one_at_a_time_beside_a_long_job) {
     start(3);
     claim({{1}, {2, true}});
     perform_releases();
     run();
     now += 10s;
+    EXPECT_TRUE(claim({{2, true}}).isolated);
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, a_suspect_waits_for_the_jobs_of_other_queues_and_then_holds_them_up) {
+    start(3);
+    SuspectIsolation::Member other(isolation, 2min);
+    other.set_busy_until(Scheduler::Time::max());
     claim({{2, true}});
+    perform_releases();
+    EXPECT_GT(scheduler->next_action_time(now), now);
+    other.set_busy_until({});
+    claim({{2, true}});
+    const auto suspect = run();
+    now += 1min;
+    EXPECT_FALSE(other.begin_claim(now));
+    other.request(now, now);
+    EXPECT_FALSE(other.begin_claim(now));
+    finish(suspect);
+    claim({{1}});
+    EXPECT_EQ(perform_releases(), 1U) << "the other queue's suspect runs before ordinary jobs";
+    EXPECT_EQ(other.begin_claim(now), SuspectIsolation::ClaimMode::isolated);
+    other.end_turn();
+    other.withdraw();
+    EXPECT_LE(scheduler->next_action_time(now), now);
+}
+
+TEST_F(SchedulerTest, a_running_job_delays_the_suspect_of_another_queue) {
+    start(3);
+    claim({{1}});
+    const auto task = run();
+    SuspectIsolation::Member other(isolation, 2min);
+    other.request(now, now);
+    EXPECT_FALSE(other.begin_claim(now));
+    finish(task);
+    EXPECT_TRUE(other.begin_claim(now));
+}
+
+TEST_F(SchedulerTest, claims_again_if_another_queue_does_not_use_its_turn) {
+    start(3);
+    SuspectIsolation::Member other(isolation, 2min);
+    other.request(now, now);
+    EXPECT_GT(scheduler->next_action_time(now), now);
+    now += 15s;
+    claim({{1}});
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, only_a_last_attempt_extends_isolation) {
+    start(3);
+    claim({{3, true}});
+    perform_releases();
+    for (const int attempt : {3, 3, 3, 2}) {
+        EXPECT_TRUE(claim({{attempt, true}}).isolated);
+        const auto task = run();
+        now += 90s;
+        finish(task);
+    }
+    EXPECT_FALSE(claim({{2, true}, {2, true}}).isolated);
     EXPECT_EQ(perform_releases(), 0U);
 }
 

@@ -6,7 +6,8 @@ MAKEFLAGS += --no-print-directory
 	bench-counts bench-build check check-static check-tidy check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
-	wheel test-python test-python-slow test-nats test-relay
+	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
+	check-newest coverage
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -15,7 +16,7 @@ run = tools/servers run -- tools/run-tests --build build/$(1) --tier $(2) "$$ONL
 # The preset `demo` builds quickly, but has only the SQLite driver.
 demo_preset = $(if $(DB),release,demo)
 
-build:  ## build the library and the CLI (build/bin/rowq)
+build: setup  ## build the library and the CLI (build/bin/rowq)
 	@tools/build release
 	@mkdir -p build/bin && ln -sfn ../release/bin/rowq build/bin/rowq
 
@@ -36,8 +37,8 @@ wheel:  ## build the Python package in build/wheel; needs micromamba or Python 3
 	@tools/setup install
 	@tools/wheel release build/wheel
 
-setup:  ## install the packages that every target needs
-	@tools/setup check
+setup:  ## install the packages that the library and the CLI need
+	@tools/setup install
 
 demo:  ## build what is needed, then run the main job on SQLite and show the result
 	@tools/setup demo
@@ -54,16 +55,26 @@ test:  ## build, start the servers and run the fast tests on all databases
 	@tools/build quick
 	@ROWQ_TORTURE=4 $(call run,quick,fast)
 
+test-postgres-lease:  ## the tests for PostgreSQL with leases that `make test` omits
+	@tools/setup test
+	@tools/build quick
+	@ROWQ_TORTURE=4 ROWQ_SERVERS='postgres pgbouncer' $(call run,quick,postgres-lease)
+
+coverage:  ## report the lines and branches that the tests of `make test` reach; TIER=all runs every cell
+	@tools/setup coverage
+	@tools/build coverage
+	@ROWQ_TORTURE=4 tools/coverage $(call run,coverage,$(or $(TIER),fast))
+
 check:  ## static checks, then the core tests under ASan, UBSan and TSan
 	@tools/stages check-static check-tidy check-asan check-tsan
 
 test-all:  ## everything: .ci/run, then test-rest
 	@.ci/run
-	@ROWQ_REQUIRE=all $(MAKE) test-rest
+	@ROWQ_REQUIRE=all ROWQ_WERROR=ON $(MAKE) test-rest
 
 test-rest:  ## the stages that .ci/run omits
-	@tools/stages check-tidy check-tsan test-slow test-python-slow test-relay test-frameworks torture \
-		check-asan-slow check-tsan-slow check-files \
+	@tools/stages check-tidy test-slow test-python-slow test-relay test-frameworks torture \
+		check-asan-slow check-tsan-slow check-files check-newest test-subproject \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
@@ -119,6 +130,10 @@ test-package: package  ## check the Debian packages and the Conan recipe by buil
 	@tools/setup test-package
 	@tests/package/run
 	@tests/package/conan
+
+test-subproject:  ## build the README's example in a parent project, with add_subdirectory
+	@tools/setup build
+	@tests/package/subproject/run
 
 test-browser:  ## test the dashboard in headless Chromium
 	@tools/setup browser
@@ -179,12 +194,17 @@ check-static:
 	@tools/check-format
 	@tools/check-includes
 	@tools/docs
+	@tests/package/subproject/run --plan
 	@tools/build quick all rowq_headers
 	@tools/run-tests --build build/quick --check-tiers --list >/dev/null
 
 check-tidy:
 	@tools/setup check
 	@tools/check-tidy --unity
+
+check-newest:  ## compile with conda-forge's newest GCC, clang, libc++ and libraries; needs micromamba
+	@tools/setup install
+	@tools/check-newest
 
 check-files:
 	@tools/setup check
@@ -208,4 +228,4 @@ clean:  ## delete everything that was built
 	rm -rf build
 
 help:  ## list these targets
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-23s %s\n' "$$name" "$$text"; done
+	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-26s %s\n' "$$name" "$$text"; done

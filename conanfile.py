@@ -46,10 +46,9 @@ class Rowq(ConanFile):
     def generate(self):
         toolchain = CMakeToolchain(self)
         toolchain.user_presets_path = False
-        switches = dict.fromkeys(["cli", "tests", "examples", "werror"], False) | {"large_units": True}
+        switches = dict.fromkeys(["cli", "tests", "examples"], False)
         switches |= {name: bool(self.options.get_safe(name)) for name in PARTS}
         toolchain.cache_variables.update({f"ROWQ_{name.upper()}": on for name, on in switches.items()})
-        toolchain.cache_variables["CMAKE_UNITY_BUILD"] = True
         toolchain.generate()
 
     def build(self):

@@ -6,6 +6,7 @@
 #include <rowq/rowq.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <filesystem>

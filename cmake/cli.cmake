@@ -5,13 +5,13 @@ if(NOT rowq_cli_sources)
     return()
 endif()
 
-rowq_need(CLI11 libcli11-dev)
+rowq_need(CLI11 CLI11::CLI11 libcli11-dev)
 if(NOT ROWQ_METRICS)
     message(FATAL_ERROR "The CLI needs ROWQ_METRICS and the Debian package prometheus-cpp-dev.")
 endif()
-rowq_need(Boost libboost-dev CONFIG)
-rowq_need(CURL libcurl4-openssl-dev 7.80)
-rowq_need(OpenSSL libssl-dev COMPONENTS Crypto)
+rowq_need(Boost Boost::headers libboost-dev CONFIG)
+rowq_need(CURL CURL::libcurl libcurl4-openssl-dev 7.80)
+rowq_need(OpenSSL OpenSSL::Crypto libssl-dev COMPONENTS Crypto)
 
 # The only user of Boost. It includes no rowq header, so it is rarely recompiled.
 add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)

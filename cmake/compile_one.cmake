@@ -4,7 +4,11 @@
 # which shows that the others do not fail for an unrelated reason.
 
 cmake_path(GET SOURCE FILENAME name)
-execute_process(COMMAND ${COMPILER} -std=c++20 -fsyntax-only -include ${PRELUDE} -I${INCLUDE} ${SOURCE}
+set(flags -std=c++20 -include ${PRELUDE})
+if(name STREQUAL "cxx17.cpp")
+    set(flags -std=c++17)
+endif()
+execute_process(COMMAND ${COMPILER} ${flags} -fsyntax-only -I${INCLUDE} ${SOURCE}
     RESULT_VARIABLE status OUTPUT_VARIABLE output ERROR_VARIABLE output)
 
 if(name MATCHES "^ok_")

@@ -1,5 +1,10 @@
 # Compiler settings for all targets. Users of rowq::rowq inherit only the language level.
 
+# Compiling each file alone takes five times as long. This does not affect a parent project's targets.
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+    set(CMAKE_UNITY_BUILD ON)
+endif()
+
 if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
     find_program(ROWQ_CCACHE ccache)
@@ -55,7 +60,9 @@ endif()
 function(rowq_target target)
     target_compile_features(${target} PUBLIC cxx_std_20)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF CXX_STANDARD_REQUIRED ON)
-    target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:rowq_warnings>)
+    if(PROJECT_IS_TOP_LEVEL OR ROWQ_WERROR)   # a parent's own libraries would trigger them too
+        target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:rowq_warnings>)
+    endif()
 endfunction()
 
 # In a unity build, compiles the target as `count` translation units. Each unit costs about five

@@ -29,16 +29,7 @@ target_include_directories(rowq
     PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq
     PUBLIC nlohmann_json::nlohmann_json   # header only: the opt-in codec header needs it
-    PRIVATE fmt::fmt rowq::cctz tomlplusplus::tomlplusplus Threads::Threads)
-if(ROWQ_POSTGRES)
-    target_link_libraries(rowq PRIVATE PkgConfig::libpq)
-endif()
-if(ROWQ_MYSQL)
-    target_link_libraries(rowq PRIVATE PkgConfig::libmariadb)
-endif()
-if(ROWQ_SQLITE)
-    target_link_libraries(rowq PRIVATE PkgConfig::sqlite3)
-endif()
+    PRIVATE fmt::fmt ${rowq_cctz} tomlplusplus::tomlplusplus Threads::Threads ${rowq_driver_targets})
 
 # Gives the tests and the benchmarks access to the internal headers in src/.
 add_library(rowq_internal INTERFACE)

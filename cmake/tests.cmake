@@ -1,6 +1,6 @@
 # The test programs, the processes that they start, and the benchmarks.
 
-rowq_need(GTest libgtest-dev)
+rowq_need(GTest GTest::gtest libgtest-dev)
 find_path(ROWQ_RAPIDCHECK_INCLUDE rapidcheck.h)
 find_library(ROWQ_RAPIDCHECK rapidcheck)
 

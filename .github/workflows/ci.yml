@@ -1,4 +1,4 @@
-# Runs the stages of .ci/run and `make docs` for each change, and the slow targets once a week.
+# Runs the stages in .ci/stages, clang-tidy and `make docs` for each change, and the slow targets once a week.
 name: CI
 
 on:
@@ -17,21 +17,40 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  stages:
+    runs-on: ubuntu-24.04
+    outputs:
+      targets: ${{ steps.list.outputs.targets }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          mapfile -t targets < <(grep -v '^#' .ci/stages)
+          targets+=(check-tidy docs)
+          case $GITHUB_EVENT_NAME in schedule | workflow_dispatch) targets+=(test-package test-rest) ;; esac
+          echo "targets=$(jq -cn '$ARGS.positional' --args "${targets[@]}")" >>"$GITHUB_OUTPUT"
+
   make:
+    needs: stages
     name: make ${{ matrix.target }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.target == 'test-rest' && 300 || 60 }}
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-browser, check-static, check-tidy, check-asan, check-tsan, docs, test-package, test-rest]
-        exclude:
-          - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-rest' || '' }}
-          - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-package' || '' }}
+        target: ${{ fromJSON(needs.stages.outputs.targets) }}
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+
+      # It provides a newer Python than Debian 12's, and the compilers of check-newest.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
 
       # The sanitizers of Debian 12 crash with the runner's default of 32 bits.
       - name: Reduce address space randomization
@@ -43,7 +62,8 @@ jobs:
           TARGET: ${{ matrix.target }}
         run: |
           docker run --rm --init --tmpfs /dev/shm:exec,size=6g --volume "$PWD:/rowq" --workdir /rowq \
-            --env TARGET --env ROWQ_REQUIRE=all debian:12 sh -ec '
+            --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --env TARGET --env ROWQ_REQUIRE=all --env ROWQ_WERROR=ON debian:12 sh -ec '
               apt-get -qq update
               apt-get -qq install -y --no-install-recommends git make >/dev/null
               git config --global --add safe.directory /rowq

@@ -8,6 +8,7 @@
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <exception>

@@ -27,7 +27,7 @@ int main(int, char** arguments) {
     rowq::Publisher<std::string> welcome{broker, jobs, "welcome"};
     {
         pqxx::work sign_up(connection);
-        sign_up.exec_params("INSERT INTO pqxx_users VALUES ($1)", "ada");
+        sign_up.exec("INSERT INTO pqxx_users VALUES ('ada')");
         welcome.push(sign_up, "ada");
         sign_up.commit(); // wakes the workers, too
     }

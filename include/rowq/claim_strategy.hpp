@@ -1,6 +1,8 @@
 // The ways in which rowq keeps other workers from taking a job that is in flight.
 #pragma once
 
+#include <rowq/detail/api.hpp>
+
 #include <cstdint>
 
 namespace rowq {

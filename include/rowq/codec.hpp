@@ -12,6 +12,10 @@ namespace rowq {
 
 namespace detail {
 struct MissingCodec {}; // the base of DefaultCodec<T> if T has no codec
+
+// Whether <rowq/json.hpp> is included where T is used. That header specialises it.
+template <class T, class = void>
+inline constexpr bool has_json_header = false;
 } // namespace detail
 
 /// The codec used when none is passed. Specialise it for your own types.
@@ -31,8 +35,11 @@ template <class T>
 struct DefaultCodec : detail::MissingCodec {
     DefaultCodec() {
         static_assert(
-            sizeof(T) == 0,
-            "no codec for this type: include <rowq/json.hpp>, specialise rowq::DefaultCodec, or pass a codec");
+            !detail::has_json_header<T>,
+            "no codec for this type: define its JSON conversion, as with NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Type, member1, member2) in the namespace of the type, or pass a codec");
+        static_assert(
+            detail::has_json_header<T>,
+            "no codec for this type: include <rowq/json.hpp> and define its JSON conversion, specialise rowq::DefaultCodec, or pass a codec");
     }
     // Declared only to prevent follow-up compiler errors after the static_assert.
     /// Converts a payload to T. Only specialisations define it.

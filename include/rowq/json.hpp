@@ -38,6 +38,9 @@ struct nlohmann::adl_serializer<rowq::Id> {
 namespace rowq {
 
 namespace detail {
+template <class T>
+inline constexpr bool has_json_header<T, void> = true;
+
 // Throws std::range_error if arrays and objects are nested more than 512 deep. nlohmann-json
 // copies, compares and prints values by recursion, so a deeper value could overflow the stack.
 ROWQ_API void check_json_depth(std::string_view text);

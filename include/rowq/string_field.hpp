@@ -1,6 +1,8 @@
 // The string type of struct fields that are set with initializers.
 #pragma once
 
+#include <rowq/detail/api.hpp>
+
 #include <string>
 #include <string_view>
 #include <utility>

@@ -1,6 +1,8 @@
 // The ways in which a column can store a time.
 #pragma once
 
+#include <rowq/detail/api.hpp>
+
 #include <cstdint>
 
 namespace rowq {

@@ -1,6 +1,8 @@
 // A pool of workers that serves several subscriptions.
 #pragma once
 
+#include <rowq/detail/api.hpp>
+
 #include <cstddef>
 #include <optional>
 #include <string>

@@ -4,6 +4,7 @@
 #include <rowq/config.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <toml++/toml.h>
 
 #include <functional>

@@ -8,6 +8,7 @@
 #include "sql/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

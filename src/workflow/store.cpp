@@ -132,8 +132,8 @@ const WorkflowSql& Store::statements(const Read& read_with) {
 
 std::int64_t Store::next_ticket() const {
     static std::atomic<std::int64_t> last = 0;
-    const auto wanted = std::min(now(), parked_time).time_since_epoch().count() * 1'000 +
-                        static_cast<std::int64_t>(random_jitter() * 1'000);
+    const std::int64_t wanted = std::min(now(), parked_time).time_since_epoch().count() * 1'000 +
+                                static_cast<std::int64_t>(random_jitter() * 1'000);
     auto seen = last.load();
     while (!last.compare_exchange_weak(seen, std::max(wanted, seen + 1))) {
     }

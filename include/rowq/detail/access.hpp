@@ -1,6 +1,8 @@
 // Lets rowq's implementation reach the private parts of its public classes.
 #pragma once
 
+#include <rowq/detail/api.hpp>
+
 #include <utility>
 
 namespace rowq::detail {

@@ -103,7 +103,7 @@ template <class T>
     } else {
         static_assert(
             sizeof(T) == 0,
-            "a row member must be bool, an integer, a floating point number, std::string, rowq::Bytes, rowq::Timestamp, a type with a rowq::ColumnCodec, or std::optional of these; include <rowq/json.hpp> for types that nlohmann-json converts");
+            "a row member must be bool, an integer, a floating point number, std::string, rowq::Bytes, rowq::Timestamp, a type with a rowq::ColumnCodec, or std::optional of these; for a struct, <rowq/json.hpp> needs a JSON conversion such as NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE");
     }
 }
 

@@ -137,7 +137,7 @@ template <class Result, bool settles_itself>
     static_assert(called, "missing parentheses: return rowq::retry(), not rowq::retry");
     static_assert(
         !called || known,
-        "a handler must return rowq::Outcome, void, or a result that has a codec (see <rowq/json.hpp>) and is not bool");
+        "a handler must return rowq::Outcome, void, or a result that has a codec and is not bool; for a struct, <rowq/json.hpp> needs a JSON conversion such as NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE");
     static_assert(
         !called || !known || settled_once,
         "a handler that takes rowq::Delivery by value must settle it and return void");

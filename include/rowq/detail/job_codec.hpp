@@ -32,8 +32,8 @@ concept HasCodec =
     !std::is_null_pointer_v<C> || !std::is_base_of_v<MissingCodec, DefaultCodecOf<T>>;
 
 inline constexpr const char* missing_codec =
-    "the table is in payload mode, but the job type has no codec: include <rowq/json.hpp> and "
-    "define its JSON conversion, specialise rowq::DefaultCodec, or pass a codec";
+    "the table is in payload mode, but the job type has no codec: give <rowq/json.hpp> a JSON "
+    "conversion such as NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE, specialise rowq::DefaultCodec, or pass a codec";
 
 template <class TableType>
 [[nodiscard]] bool is_row_mode(const TableType&) noexcept {

@@ -1,0 +1,2 @@
+// expect: compile with -std=c++20
+#include <rowq/rowq.hpp>

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <chrono>
 #include <set>
@@ -98,7 +99,23 @@ void hide_handler_output(json& object, std::string_view name, bool hides_keys) {
     if (hides_keys && type != "job" && type != "group") hide("name");
 }
 
-// Redacts one parsed payload.
+// True for a key that gives only a position, such as "0", "_1" or "arg2".
+bool is_position_key(std::string_view key) {
+    auto name = folded_name(key);
+    name.erase(name.find_last_not_of("0123456789") + 1);
+    return name.empty() || name == "arg" || name == "argument" || name == "param" ||
+           name == "parameter";
+}
+
+// True for a key under which job libraries store the arguments of a call.
+bool is_arguments_key(std::string_view key) {
+    const auto name = folded_name(key);
+    return std::ranges::any_of(
+        std::array{"args", "argv", "arguments", "params", "parameters", "positional"},
+        [&](const char* word) { return name.find(word) != std::string::npos; });
+}
+
+// Redacts one parsed payload. A value without a name could be that of any field, so it is hidden.
 class PayloadRedaction {
 public:
     explicit PayloadRedaction(const std::vector<std::string>& fields) : fields_(fields) {}
@@ -120,8 +137,10 @@ public:
             return one.is_array() && std::any_of(one.begin(), one.end(), is_label);
         });
         for (auto member = value.begin(); member != value.end(); ++member) {
-            if ((value.is_object() && mentions_field(member.key())) ||
-                (has_heading && member->is_array()))
+            if (member->empty()) continue; // null, [] or {}
+            const bool may_be_field =
+                value.is_object() ? may_hold_field(member.key(), *member) : member->is_primitive();
+            if (may_be_field || (has_heading && member->is_array()))
                 hide(*member);
             else
                 hide_fields(*member);
@@ -154,15 +173,22 @@ private:
     [[nodiscard]] bool mentions_field(const std::string& text) const {
         return mentions(text, fields_);
     }
+    // A positional argument is hidden even if it is an object, because its own name is unknown.
+    [[nodiscard]] bool may_hold_field(const std::string& key, const json& value) const {
+        return mentions_field(key) || is_position_key(key) ||
+               (is_arguments_key(key) && !value.is_object());
+    }
     [[nodiscard]] bool quotes_hidden(const std::string& text) const {
         return hidden_.size() > max_hidden_values || mentions(text, hidden_) ||
                mentions(without_escapes(text), hidden_);
     }
 
-    // A string may be a document of its own: JSON, a query string, a serialized object or Base64.
+    // A string may be a document of its own: JSON, YAML, a query string, a call, a serialized
+    // object or Base64.
     [[nodiscard]] bool may_embed_field(const std::string& text) const {
         return mentions_field(text) || text.find_first_of("{[") != std::string::npos ||
-               text.starts_with("eyJ") ||
+               text.starts_with("eyJ") || text.starts_with("---") ||
+               (text.ends_with(')') && text.find_first_of("'\"") != std::string::npos) ||
                ((text.size() >= 40 || text.ends_with('=')) && has_only(text, "+/=_-\r\n"));
     }
 

@@ -202,6 +202,15 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
         R"({"api_key":"hunter2@a.org","url":"/a?u=hunter2%40a.org"})",
         R"({"columns":["id","api_key"],"rows":[[1,"hunter2"]]})",
         R"({"api_keys":{"hunter2":1},"to":"hunter2"})",
+        R"({"args":["a@example.org","hunter2"],"kwargs":{},"priority":0})", // a Django task
+        R"({"args":[{"new":"hunter2"}],"kwargs":{"note":"is hunter2"}})",
+        R"({"user":7,"rest":[["hunter2"]]})", // a Python task with *rest
+        R"({"job_data":{"arguments":[{"new":"hunter2"}]}})",
+        R"({"argsrepr":"hunter2"})",
+        R"j({"call":"log_in('ann', 'hunter2')"})j",
+        R"({"handler":"---\n- hunter2"})",
+        R"({"data":{"0":"hunter2"}})",
+        R"({"arg1":"hunter2"})",
         R"(["hunter2"])",
         R"({"a":"hunter2")",
         "hunter2",

@@ -35,6 +35,6 @@ macro(rowq_sink name option package)   # rowq_sink(NAME OPTION DEBIAN_PACKAGE PK
     endif()
 endmacro()
 
-rowq_sink(nats NATS libnats-dev libnats)
+rowq_sink(nats NATS libnats-dev libnats openssl)
 rowq_sink(rabbitmq RABBITMQ librabbitmq-dev librabbitmq openssl)
 rowq_sink(kafka KAFKA librdkafka-dev rdkafka)

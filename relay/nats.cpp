@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nats/nats.h>
 #include <nlohmann/json.hpp>
+#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <cstring>
@@ -38,6 +39,30 @@ Handle create(auto function, auto... arguments) {
     return Handle(object);
 }
 
+// Turns TLS on, and returns the OpenSSL context that libnats has created for it. libnats has no
+// accessor for that, but OpenSSL announces each new context to those who register extra data.
+// Returns null if libnats has its own copy of OpenSSL.
+SSL_CTX* enable_tls(natsOptions* options) {
+    static thread_local SSL_CTX* newest = nullptr;
+    CRYPTO_EX_new* const remember = [](void* context, auto...) { newest = static_cast<SSL_CTX*>(context); };
+    [[maybe_unused]] static const int registered = SSL_CTX_get_ex_new_index(0, nullptr, remember, nullptr, nullptr);
+    newest = nullptr;
+    check(natsOptions_SetSecure(options, true));
+    return newest;
+}
+
+// libnats would add the file to the system's certificates, so those are removed first.
+void trust_only(const std::string& ca_file, natsOptions* options, SSL_CTX* context) {
+    if (context == nullptr)
+        throw std::runtime_error(
+            "this libnats would trust the system's certificates besides the CA file: "
+            "link libnats and rowq to the same OpenSSL, or leave the CA file out");
+    auto* empty = X509_STORE_new();
+    if (empty == nullptr) throw std::bad_alloc();
+    SSL_CTX_set_cert_store(context, empty); // takes ownership
+    check(natsOptions_LoadCATrustedCertificates(options, ca_file.c_str()));
+}
+
 NatsOptions options_for(const Address& address, const Address::Host& host) {
     auto owned = create<NatsOptions>(natsOptions_Create);
     auto* options = owned.get();
@@ -51,11 +76,10 @@ NatsOptions options_for(const Address& address, const Address::Host& host) {
     const natsErrHandler ignore = [](auto...) {}; // the default one prints
     check(natsOptions_SetErrorHandler(options, ignore, nullptr));
     if (address.tls) {
-        check(natsOptions_SetSecure(options, true));
+        auto* context = enable_tls(options);
+        if (!given.ca_file.empty()) trust_only(given.ca_file, options, context);
         check(natsOptions_SetExpectedHostname(options, host.name.c_str()));
     }
-    if (!given.ca_file.empty())
-        check(natsOptions_LoadCATrustedCertificates(options, given.ca_file.c_str()));
     if (!given.cert_file.empty())
         check(natsOptions_LoadCertificatesChain(
             options, given.cert_file.c_str(), given.key_file.c_str()));

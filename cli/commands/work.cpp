@@ -245,7 +245,7 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
     add_work_option(
         relay, "--secret-env", handler.secret_env,
         "The name of a variable with the password or token");
-    add_work_option(relay, "--ca-file", handler.ca_file, "Trust these PEM certificates");
+    add_work_option(relay, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's");
     add_work_option(relay, "--cert-file", handler.cert_file, "A PEM client certificate");
     add_work_option(
         relay, "--key-file", handler.key_file, "Its private key, if that has its own file");
@@ -275,6 +275,10 @@ void check_work_options(const CLI::App& work, const WorkCommand& command) {
     const auto& exec = command.options.handler.exec;
     if (exec && exec->find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
+    const auto& handler = command.options.handler;
+    if (handler.ca_file == "") throw UsageError("--ca-file: the file's name is empty");
+    if (handler.ca_file && handler.post.value_or("").starts_with("http:"))
+        throw UsageError("--ca-file needs TLS: start the URL with https://");
     if (command.lock_key == "") throw UsageError("--lock-key: the key is empty");
     if (command.options.timeout == std::chrono::milliseconds(0))
         throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");

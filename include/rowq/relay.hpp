@@ -81,7 +81,7 @@ struct SinkOptions {
     std::string url = {};
     std::string secret_file = {}; ///< holds the password, token, or NATS credentials or seed
     std::string secret_env = {};  ///< instead, the variable that holds the password or token
-    std::string ca_file = {};     ///< PEM certificates to trust. Default: the system's
+    std::string ca_file = {};     ///< the only PEM certificates to trust. Default: the system's
     std::string cert_file = {};   ///< a PEM client certificate
     std::string key_file = {};    ///< its private key. Default: in `cert_file`
     std::chrono::milliseconds timeout{10'000}; ///< for connecting and for confirms: 100 ms to 1 h

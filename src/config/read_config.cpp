@@ -322,6 +322,8 @@ private:
         }
         update(handler.with_parents, entry.flag("with_parents"));
         update(handler.retry_statuses, entry.text("retry_statuses"));
+        if (entry.has("ca_file") && handler.post.value_or("").starts_with("http:"))
+            entry.reject("ca_file", "certificates need TLS: start the URL with https://");
         read_credentials(entry, handler);
     }
 

@@ -325,7 +325,8 @@ TEST_P(PostingOnce, refuses_what_cannot_work) {
     refused(post("--exec true"), "excludes");
     refused(post("--batch 2"), "excludes");
     refused(post("--header 'Authorization hunter2'"), "header 1 is malformed");
-    refused(post("--ca-file missing"), "CA file missing");
+    refused(post("--ca-file missing", "https://localhost"), "CA file missing");
+    refused(post("--ca-file ca.pem"), "needs TLS");
     folder.write("env.toml", "[[subscription]]\npost = 'http://host'\nsecret_env = 'hunter2'\n");
     refused("rowq work --config env.toml", "is not set");
     refused("rowq work --workers 2", "--workers requires --exec or --post");

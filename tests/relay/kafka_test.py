@@ -16,6 +16,7 @@ PARTITIONS = 32  # the mock keeps only 5 MB of each
 
 class Kafka(scenarios.EveryBroker, support.RelayTest):
     deduplicates = False
+    tls_scheme = "kafka+tls"
     cluster = None
 
     @classmethod

@@ -53,6 +53,8 @@ class Client:
 
 class Nats(scenarios.RealServer, support.RelayTest):
     deduplicates = True
+    tls_scheme = "nats+tls"
+    greeting = b'INFO {"tls_required":true}\r\n'
 
     @classmethod
     def setUpClass(cls):
@@ -120,7 +122,7 @@ class Nats(scenarios.RealServer, support.RelayTest):
 
     def test_a_handshake_that_stalls_times_out(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        threading.Thread(target=lambda: self.enterContext(listener.accept()[0]).send(b'INFO {"tls_required":true}\r\n')).start()
+        threading.Thread(target=lambda: self.enterContext(listener.accept()[0]).send(self.greeting)).start()
         self.expect_failure("(?i)time", f"nats+tls://127.0.0.1:{listener.getsockname()[1]}", "--timeout", "500ms")
 
     def test_mistakes_are_explained_without_the_secret(self):

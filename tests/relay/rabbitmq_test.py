@@ -8,6 +8,7 @@ from support import PASSWORD, Message, Server, certificates, eventually
 
 class Rabbitmq(scenarios.RealServer, support.RelayTest):
     deduplicates = False
+    tls_scheme = "amqps"
 
     @classmethod
     def setUpClass(cls):

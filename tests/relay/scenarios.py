@@ -1,19 +1,48 @@
 """What must hold for every message broker. These classes are mixed into a RelayTest."""
 
 import json
+import os
 import re
 import signal
+import socket
+import ssl
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import psycopg
-from support import PASSWORD, SLOW, certificates, eventually, postgres
+from support import PASSWORD, SLOW, TIMEOUT, certificates, eventually, postgres
 
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 
 class EveryBroker:
-    """Needs take_down(), bring_up() and `deduplicates`."""
+    """Needs take_down(), bring_up(), `deduplicates` and `tls_scheme`."""
+
+    greeting = b""  # what the server sends before the TLS handshake
+
+    def test_a_ca_file_replaces_the_certificates_of_the_system(self):
+        folder = certificates()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(f"{folder}/server.pem", f"{folder}/server.key")
+
+        def received_by_server(*options):
+            with ThreadPoolExecutor() as pool, socket.create_server(("127.0.0.1", 0)) as listener:
+                listener.settimeout(TIMEOUT)
+                pool.submit(self.rowq, "relay", "--check", "--timeout", "3s", *options,
+                            "--to", f"{self.tls_scheme}://app:hunter2@localhost:{listener.getsockname()[1]}",
+                            env={**os.environ, "SSL_CERT_FILE": f"{folder}/ca.pem"})
+                with listener.accept()[0] as connection:
+                    connection.send(self.greeting)
+                    try:
+                        with context.wrap_socket(connection, server_side=True) as secure:
+                            return secure.recv(1000)
+                    except OSError:
+                        return b""
+
+        self.assertTrue(received_by_server())
+        self.assertFalse(received_by_server("--ca-file", f"{folder}/other-ca.pem"))
+        self.expect_failure("name is empty", self.url, "--ca-file", "")
 
     def test_a_message_has_the_key_headers_and_trace_of_its_job(self):
         self.push("zoë", "a\r\nb", headers=json.dumps({"traceparent": TRACE, "n": 1}))

@@ -36,6 +36,14 @@ std::map<std::string, std::string> headers_of(const Delivery& job) try {
     throw Rejection(std::string("the job's headers are invalid: ") + error.what());
 }
 
+// Sets or removes a header that consumers rely on. A different value of the job's gets another name.
+void set_reserved_header(
+    Message& message, const std::string& name, const std::optional<std::string>& value) {
+    if (const auto own = message.headers.extract(name); own && own.mapped() != value)
+        message.headers["rowq-original-" + name] = own.mapped();
+    if (value) message.headers[name] = *value;
+}
+
 // FNV-1a with 64 bits (RFC 9923). Unlike std::hash, it is the same in every build.
 struct StableHash {
     void add(std::string_view part) noexcept {
@@ -87,7 +95,7 @@ void Mapping::parse_topic(const AnyTable& table, std::string_view topic) {
 
 void Mapping::read_column(const AnyTable& table, const std::string& column) {
     if (!table.is_header_column(column) && added_columns_.insert(column).second)
-        table_ = table_.header_column(column);
+        table_ = table_.implicit_header_column(column);
 }
 
 std::optional<std::string> Mapping::key_of(const Delivery& job) const {
@@ -116,24 +124,40 @@ std::string Mapping::id_of(
     return fmt::format("{}-{:016x}", id.substr(0, max_length), hash.value);
 }
 
-Message Mapping::message_of(const Delivery& job, const std::optional<std::string>& payload) const {
-    Message message{.key = key_of(job), .headers = headers_of(job), .payload = payload};
-    auto& headers = message.headers;
+std::string Mapping::topic_of(const ColumnReader& value_of) const {
+    std::string topic;
     for (const auto& [text, column] : topic_) {
-        message.topic += text;
+        topic += text;
         if (column.empty()) continue;
-        const auto value = headers.find(column);
-        if (value == headers.end() || value->second.empty())
+        const auto value = value_of(column);
+        if (value.empty())
             throw Rejection(
                 fmt::format("the topic needs the column \"{}\", which is empty", column));
-        message.topic += value->second;
+        topic += value;
     }
-    const auto created_at = headers.contains(created_at_) ? headers[created_at_] : "";
-    for (const auto& column : added_columns_) headers.erase(column);
-    headers["rowq-id"] = message.id = id_of(job, message, created_at);
-    if (message.key) headers["rowq-key"] = *message.key;
-    if (!job.kind().empty()) headers["rowq-kind"] = job.kind();
-    if (has_debezium_layout_) headers["id"] = to_string(job.id());
+    return topic;
+}
+
+Message Mapping::message_of(const Delivery& job, const std::optional<std::string>& payload) const {
+    Message message{.key = key_of(job), .headers = headers_of(job), .payload = payload};
+    std::map<std::string, std::string> added;
+    for (const auto& column : added_columns_) {
+        auto header = message.headers.extract(column_header_prefix + column);
+        if (!header) header = message.headers.extract(column);
+        added[column] = header ? std::move(header.mapped()) : std::string();
+    }
+    const auto value_of = [&](const std::string& column) {
+        const auto& values = added.contains(column) ? added : message.headers;
+        const auto found = values.find(column);
+        return found != values.end() ? found->second : std::string();
+    };
+    message.topic = topic_of(value_of);
+    message.id = id_of(job, message, value_of(created_at_));
+    set_reserved_header(message, "rowq-id", message.id);
+    set_reserved_header(message, "rowq-key", message.key);
+    set_reserved_header(
+        message, "rowq-kind", job.kind().empty() ? std::nullopt : std::optional(job.kind()));
+    if (has_debezium_layout_) set_reserved_header(message, "id", to_string(job.id()));
     return message;
 }
 

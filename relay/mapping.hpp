@@ -12,6 +12,9 @@ namespace rowq::relay {
 // that it needs to the description, and leaves them out of the messages. Immutable.
 class Mapping {
 public:
+    // Returns a column of one row as text, which is empty for NULL.
+    using ColumnReader = std::function<std::string(const std::string& column)>;
+
     // Throws Error `invalid_config` for an invalid template.
     Mapping(const AnyTable& table, const Options& options);
 
@@ -20,6 +23,8 @@ public:
     [[nodiscard]] Ordering order() const noexcept { return order_; }
 
     [[nodiscard]] std::optional<std::string> key_of(const Delivery& job) const;
+    // Throws Rejection if a column of the topic is empty.
+    [[nodiscard]] std::string topic_of(const ColumnReader& value_of) const;
     // Throws Rejection if the row makes no message.
     [[nodiscard]] Message message_of(
         const Delivery& job, const std::optional<std::string>& payload) const;

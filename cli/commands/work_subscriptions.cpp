@@ -176,7 +176,7 @@ Table<void> table_to_read(const WorkSubscription& work) {
     const auto created_at = work.table.column(Role::created_at);
     if (!posts || fetches || created_at.empty() || work.table.is_header_column(created_at))
         return table;
-    return table.header_column(created_at);
+    return table.implicit_header_column(created_at);
 }
 
 // A command that calls rowq must find the same files from its own working directory.

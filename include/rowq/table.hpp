@@ -30,6 +30,9 @@ struct AllQueues {
 /// Pass to Broker::subscribe() instead of a queue name to consume every FIFO group.
 inline constexpr AllQueues all_queues{};
 
+/// Precedes the name of a Table::implicit_header_column() if the job has a header of that name.
+inline constexpr const char* column_header_prefix = "rowq-column-";
+
 namespace detail {
 
 [[noreturn]] inline void throw_invalid_table(
@@ -518,6 +521,15 @@ public:
     ///   column, or be bound to a member.
     [[nodiscard]] constexpr Table header_column(std::string_view column) const {
         return with(detail::Role::header_column, column, true);
+    }
+
+    /// Like header_column(), for code that reads a column on behalf of any application, as a relay
+    /// does. If a job has a header with the column's name, that header stays. The column's header then
+    /// starts with rowq::column_header_prefix, and is "" for NULL. A job cannot forge that header.
+    [[nodiscard]] constexpr Table implicit_header_column(std::string_view column) const {
+        Table next = header_column(column);
+        next.description_.columns[next.description_.count - 1].is_implicit = true;
+        return next;
     }
 
     /// Gives handlers a JSON object of all columns in place of the payload. Subscriptions then need

@@ -9,6 +9,8 @@
 #include "sql/mysql/catalog.hpp"
 #include "sql/unique_keys.hpp"
 
+#include <rowq/table.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -71,10 +73,24 @@ struct ToJson {
 std::string with_header_columns(
     std::string_view stored, std::span<const JsonColumn> columns, std::span<const Value> values) {
     auto headers = split_json_object(stored).value_or(JsonMembers());
+    const auto named = [](std::string_view name) {
+        return [name](const auto& header) { return header.name == name; };
+    };
     for (std::size_t i = 0; i < columns.size(); ++i) {
-        if (std::holds_alternative<Null>(values[i])) continue;
-        std::erase_if(headers, [&](const auto& header) { return header.name == columns[i].name; });
-        headers.push_back({columns[i].name, std::visit(ToJson{columns[i].kind}, values[i])});
+        const auto& column = columns[i];
+        const bool is_null = std::holds_alternative<Null>(values[i]);
+        auto json = is_null ? quote_json("") : std::visit(ToJson{column.kind}, values[i]);
+        if (column.is_implicit) {
+            const auto displaced = column_header_prefix + column.name;
+            std::erase_if(headers, named(displaced));
+            if (std::ranges::any_of(headers, named(column.name))) {
+                headers.push_back({displaced, std::move(json)});
+                continue;
+            }
+        }
+        if (is_null) continue;
+        std::erase_if(headers, named(column.name));
+        headers.push_back({column.name, std::move(json)});
     }
     return join_json_object(headers);
 }
@@ -99,6 +115,9 @@ JsonColumns find_json_columns(
             (!json_names.empty() &&
              std::ranges::count(json_names, Value(dialect.quote(column.name))) > 0))
             json.kind = ValueKind::json;
+        json.is_implicit = std::ranges::any_of(table.columns(), [&](const auto& one) {
+            return one.is_implicit && one.name == column.name;
+        });
         if (table.is_header_column(column.name)) found.headers.push_back(json);
         if (table.row_json()) found.row.push_back(json);
     }

@@ -110,7 +110,7 @@ TableSpec::TableSpec(const Description& description)
         const auto& column = description.columns[i];
         columns_.push_back(
             {std::string(column.name.view()), column.role, column.generated, column.format,
-             column.is_lease_start, column.may_be_missing});
+             column.is_lease_start, column.may_be_missing, column.is_implicit});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
         if (column.role == Role::queue) filter_column_ = columns_.back().name;
     }

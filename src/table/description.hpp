@@ -63,7 +63,8 @@ enum class ValueKind : std::uint8_t {
 struct JsonColumn {
     std::string name;
     ValueKind kind = ValueKind::plain;
-    bool is_job_data = true; // false if claims or settlements may change it
+    bool is_job_data = true;  // false if claims or settlements may change it
+    bool is_implicit = false; // see Table::implicit_header_column()
 };
 
 struct JsonColumns {
@@ -113,6 +114,7 @@ struct TableColumn {
     TimeFormat format = TimeFormat::timestamp; // as declared
     bool is_lease_start = false;
     bool may_be_missing = false;
+    bool is_implicit = false; // see Table::implicit_header_column()
     TimeEncoding time = TimeEncoding::of(format);
 
     // The name under which the user declared the role.

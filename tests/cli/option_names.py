@@ -50,7 +50,7 @@ NAMES = {
             finished_at started_at
             isolation kind last_error lock_key locked_at locked_by locked_until null_queue order
             order_by partition_key payload priority processed_at queue status unique_key where""",
-        "c++": "row_json",
+        "c++": "implicit_header_column row_json",
         "toml": "id name question",
     },
 }

@@ -203,6 +203,13 @@ TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
     EXPECT_TRUE(has(request.header("rowq-headers").value_or(""), R"("type":"Paid")"));
 }
 
+TEST_P(PostingOnce, keeps_a_header_that_is_named_like_the_creation_time) {
+    ASSERT_EQ(run("rowq push --header created_at=mine fine").status, 0);
+    ASSERT_EQ(run(post("--drain")).status, 0);
+    const std::string headers(requests().at(0).header("rowq-headers").value_or(""));
+    EXPECT_TRUE(has(headers, R"("created_at":"mine","rowq-column-created_at":"2)")) << headers;
+}
+
 TEST_P(PostingOnce, gives_an_equal_job_with_a_reused_id_another_key) {
     for (const std::string day : {"01", "02"}) {
         session().run(

@@ -144,14 +144,14 @@ TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
 TEST_P(Relaying, maps_columns_and_headers) {
     push(
         "a", {"1"},
-        {.kind = "paid", .priority = 7, .headers = R"({"n":[1],"s":"text","none":null})"});
-    push("b", {"has no kind"});
+        {.kind = "paid", .priority = 7, .headers = R"({"n":[1],"kind":"text","none":null})"});
+    push("b", {"has no kind"}, {.headers = R"({"kind":"forged"})"});
     answer = [](const relay::Message& message) {
         EXPECT_EQ(message.topic, "q.paid.a-7!");
         EXPECT_EQ(
             message.headers, (Stored{
                                  {"n", "[1]"},
-                                 {"s", "text"},
+                                 {"kind", "text"},
                                  {"rowq-id", message.id},
                                  {"rowq-key", "a"},
                                  {"rowq-kind", "paid"}}));

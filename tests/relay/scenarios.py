@@ -51,6 +51,14 @@ class EveryBroker:
         self.assertEqual(message, (self.topic, "zoë", message.id, {
             "traceparent": TRACE, "n": "1", "rowq-id": message.id, "rowq-key": "zoë", "rowq-kind": self.topic}, b"a\r\nb"))
 
+    def test_headers_that_are_named_like_those_of_rowq_arrive(self):
+        own = {"created_at": "yesterday", "kind": "mine"}
+        self.push("a", "1", headers=json.dumps({**own, "rowq-key": "b", "rowq-column-kind": "elsewhere"}))
+        self.drain()
+        [message] = self.consume(self.topic)
+        self.assertEqual(message.headers, {
+            **own, "rowq-original-rowq-key": "b", "rowq-id": message.id, "rowq-key": "a", "rowq-kind": self.topic})
+
     def test_a_message_that_is_too_large_is_not_overtaken(self):
         self.expect_rejection("large", payload="x" * 2_000_000)
 

@@ -43,6 +43,7 @@ struct Column {
     bool is_lease_start = false;   // declared as locked_at
     bool may_be_missing = false;   // standard tables of older versions lack it
     bool infers_generated = false; // TOML omits `generated`, so `rowq push` asks the catalog
+    bool is_implicit = false;      // see Table::implicit_header_column()
 };
 
 enum class Status : std::uint8_t { pending, running, done, dead };

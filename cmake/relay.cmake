@@ -18,7 +18,7 @@ macro(rowq_relay_library name option)   # rowq_relay_library(NAME OPTION SOURCE.
     list(APPEND rowq_relays ${name})
 endmacro()
 
-rowq_relay_library(relay RELAY relay/address.cpp relay/mapping.cpp relay/relay.cpp)
+rowq_relay_library(relay RELAY relay/address.cpp relay/failing_topics.cpp relay/mapping.cpp relay/relay.cpp)
 target_link_libraries(rowq_relay PUBLIC rowq)
 
 macro(rowq_sink name option package)   # rowq_sink(NAME OPTION DEBIAN_PACKAGE PKG_CONFIG_MODULE..)

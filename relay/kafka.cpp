@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace rowq::relay {
 
@@ -64,10 +65,16 @@ Configuration configuration_of(const Address& address) {
     return configuration;
 }
 
-bool is_topic(std::string_view name) {
+// Empty if Kafka allows the name.
+std::string topic_problem(const std::string& name) {
     constexpr std::string_view allowed =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    return name.size() <= 249 && name.find_first_not_of(allowed) == std::string_view::npos;
+    if (name.size() <= 249 && name.find_first_not_of(allowed) == std::string::npos && name != "." &&
+        name != "..")
+        return {};
+    return fmt::format(
+        "\"{}\" is no Kafka topic: it may have up to 249 letters, digits, dots, hyphens and underscores",
+        printable(shortened(name, 100)));
 }
 
 // A broker reports these for a whole record batch, although one record is the cause.
@@ -77,15 +84,23 @@ bool is_about_one_record(rd_kafka_resp_err_t error) {
            error == RD_KAFKA_RESP_ERR_INVALID_RECORD;
 }
 
-Receipt receipt_of(rd_kafka_resp_err_t error, std::string_view topic) {
+// Returns what to do about an error that is the topic's fault, or else null.
+const char* remedy_for(rd_kafka_resp_err_t error) {
+    switch (error) {
+    case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
+    case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
+    case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION: return "create the topic, or correct its name";
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED: return "grant the permission";
+    default: return nullptr;
+    }
+}
+
+Receipt receipt_of(rd_kafka_resp_err_t error) {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {Status::confirmed};
-    const bool is_final = is_about_one_record(error) || error == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
-                          error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
-                          error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION ||
-                          error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
-    return {
-        is_final ? Status::rejected : Status::missing,
-        fmt::format("Kafka, topic \"{}\": {}", topic, rd_kafka_err2str(error))};
+    const auto reason = fmt::format("Kafka: {}", rd_kafka_err2str(error));
+    if (const char* remedy = remedy_for(error)) return {Status::failed, reason + ": " + remedy};
+    return {is_about_one_record(error) ? Status::rejected : Status::missing, reason};
 }
 
 class KafkaSink final : public Sink {
@@ -113,23 +128,47 @@ public:
 
         std::string rejection;
         for (const auto i : sent) {
-            receipts[i] = receipt_of(reports_[i], messages[i].topic);
+            receipts[i] = receipt_of(reports_[i]);
             if (is_about_one_record(reports_[i])) rejection = std::exchange(receipts[i], {}).reason;
         }
         explain_silence(messages, receipts);
         // Ending the producer drops late reports, and its memory of missing or forbidden topics.
-        if (std::ranges::count(receipts, Status::confirmed, &Receipt::status) < std::ssize(sent))
+        if (std::ranges::count(receipts, Status::confirmed, &Receipt::status) <
+            std::ssize(receipts))
             producer_.reset();
         if (!rejection.empty()) throw Rejection(rejection);
     }
 
+    void check_topic(const TopicPattern& topic) override {
+        if (const auto problem = topic_problem(topic.example); !problem.empty())
+            throw Rejection(problem);
+        if (!topic.is_fixed() || remedy_for(state_of(topic.prefix)) == nullptr) return;
+        // A cluster that creates topics on demand may call one unknown while it does so.
+        rd_kafka_poll(producer_.get(), std::min(timeout_ms(), 1'000));
+        topics_.erase(topic.prefix);
+        const auto state = state_of(topic.prefix);
+        if (remedy_for(state) == nullptr) return;
+        producer_.reset();
+        throw DestinationError(receipt_of(state).reason);
+    }
+
 private:
+    // Asks the cluster once for each producer and topic. Otherwise a message for a missing or forbidden
+    // topic would hold up its batch until it times out.
+    rd_kafka_resp_err_t state_of(const std::string& topic) {
+        if (const auto known = topics_.find(topic); known != topics_.end()) return known->second;
+        const auto metadata = read_metadata(topic);
+        return topics_[topic] =
+                   metadata->topic_cnt == 1 ? metadata->topics->err : RD_KAFKA_RESP_ERR_NO_ERROR;
+    }
+
     [[nodiscard]] int timeout_ms() const {
         return static_cast<int>(address_.options.timeout.count());
     }
 
     // The callbacks run inside rd_kafka_poll() and rd_kafka_flush().
     void create_producer() {
+        topics_.clear();
         auto configuration = configuration_of(address_);
         rd_kafka_conf_set_opaque(configuration.get(), &last_error_);
         rd_kafka_conf_set_log_cb(configuration.get(), nullptr);
@@ -155,20 +194,24 @@ private:
         const auto metadata = read_metadata();
         for (const auto& topic :
              std::span(metadata->topics, metadata->topics + metadata->topic_cnt)) {
-            if (topic.err != RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) continue;
+            if (remedy_for(topic.err) == nullptr) continue;
             for (std::size_t i = 0; i < messages.size(); ++i) {
                 if (receipts[i].status == Status::missing && messages[i].topic == topic.topic)
-                    receipts[i] = receipt_of(topic.err, topic.topic);
+                    receipts[i] = receipt_of(topic.err);
             }
         }
     }
 
-    // Covers the topics that the producer has used. Throws if the cluster is unavailable.
-    Metadata read_metadata() {
+    // Covers one topic, or all that the producer has used. Throws if the cluster is unavailable.
+    Metadata read_metadata(const std::string& topic = {}) {
         const rd_kafka_metadata_t* metadata = nullptr;
         auto error = rd_kafka_fatal_error(producer_.get(), nullptr, 0);
-        if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
-            error = rd_kafka_metadata(producer_.get(), 0, nullptr, &metadata, timeout_ms());
+        if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+            const Owned<rd_kafka_topic_t, rd_kafka_topic_destroy> only(
+                topic.empty() ? nullptr
+                              : rd_kafka_topic_new(producer_.get(), topic.c_str(), nullptr));
+            error = rd_kafka_metadata(producer_.get(), 0, only.get(), &metadata, timeout_ms());
+        }
         rd_kafka_poll(producer_.get(), 0);
         const auto reason = std::exchange(last_error_, "");
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return Metadata(metadata);
@@ -178,34 +221,37 @@ private:
 
     // Returns nothing if the answer will be written to `report`.
     std::optional<Receipt> send(const Message& message, rd_kafka_resp_err_t* report) {
-        if (!is_topic(message.topic))
-            return Receipt{
-                Status::rejected,
-                fmt::format(
-                    "\"{}\" is no Kafka topic: it may have up to 249 letters, digits, dots, hyphens and underscores",
-                    printable(shortened(message.topic, 100)))};
+        if (auto problem = topic_problem(message.topic); !problem.empty())
+            return Receipt{Status::rejected, std::move(problem)};
+        if (const auto state = state_of(message.topic); remedy_for(state) != nullptr)
+            return receipt_of(state);
         const auto data_of = [](const auto& text) {
             return text ? const_cast<char*>(text->data()) : nullptr;
         };
         const auto size_of = [](const auto& text) { return text ? text->size() : 0; };
-        std::vector<rd_kafka_vu_t> fields{
+        // If the topic is gone, librdkafka 2.0 frees headers twice unless they are passed as one list.
+        Owned<rd_kafka_headers_t, rd_kafka_headers_destroy> headers(
+            rd_kafka_headers_new(message.headers.size()));
+        for (const auto& [name, value] : message.headers)
+            rd_kafka_header_add(
+                headers.get(), name.data(), std::ssize(name), value.data(), std::ssize(value));
+        const std::vector<rd_kafka_vu_t> fields{
             {RD_KAFKA_VTYPE_TOPIC, {.cstr = message.topic.c_str()}},
             {RD_KAFKA_VTYPE_KEY, {.mem = {data_of(message.key), size_of(message.key)}}},
             {RD_KAFKA_VTYPE_VALUE, {.mem = {data_of(message.payload), size_of(message.payload)}}},
             {RD_KAFKA_VTYPE_MSGFLAGS, {.i = RD_KAFKA_MSG_F_COPY}},
+            {RD_KAFKA_VTYPE_HEADERS, {.headers = headers.get()}},
             {RD_KAFKA_VTYPE_OPAQUE, {.ptr = report}}};
-        for (const auto& [name, value] : message.headers)
-            fields.push_back(
-                {RD_KAFKA_VTYPE_HEADER,
-                 {.header = {name.c_str(), value.data(), std::ssize(value)}}});
         const Owned<rd_kafka_error_t, rd_kafka_error_destroy> error(
             rd_kafka_produceva(producer_.get(), fields.data(), fields.size()));
-        if (!error) return std::nullopt;
-        return receipt_of(rd_kafka_error_code(error.get()), message.topic);
+        if (error) return receipt_of(rd_kafka_error_code(error.get()));
+        [[maybe_unused]] const auto* owned_by_message = headers.release();
+        return std::nullopt;
     }
 
     Address address_;
     std::string last_error_;
+    std::map<std::string, rd_kafka_resp_err_t> topics_; // see state_of()
     std::vector<rd_kafka_resp_err_t> reports_; // one for each message of the current publish()
     Owned<rd_kafka_t, rd_kafka_destroy> producer_;
 };
@@ -214,6 +260,8 @@ private:
 
 SinkFactory kafka(const SinkOptions& options) {
     const Address address("Kafka", {"kafka", 9092}, {"kafka+tls", 9093}, options);
+    if (options.allow_unroutable)
+        address.invalid("only RabbitMQ can allow unroutable messages: leave that option out");
     if (!address.path.empty()) address.invalid("the URL takes no path; set the topic separately");
     if (address.user.empty() != address.secret().empty())
         address.invalid("SASL needs both a user, as in kafka+tls://USER@HOST, and a secret");

@@ -124,6 +124,10 @@ std::string Mapping::id_of(
     return fmt::format("{}-{:016x}", id.substr(0, max_length), hash.value);
 }
 
+TopicPattern Mapping::topic_pattern() const {
+    return {topic_.front().text, topic_of([](const std::string&) { return "x"; })};
+}
+
 std::string Mapping::topic_of(const ColumnReader& value_of) const {
     std::string topic;
     for (const auto& [text, column] : topic_) {

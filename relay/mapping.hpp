@@ -22,6 +22,7 @@ public:
     [[nodiscard]] const Table<void>& table() const noexcept { return table_; }
     [[nodiscard]] Ordering order() const noexcept { return order_; }
 
+    [[nodiscard]] TopicPattern topic_pattern() const;
     [[nodiscard]] std::optional<std::string> key_of(const Delivery& job) const;
     // Throws Rejection if a column of the topic is empty.
     [[nodiscard]] std::string topic_of(const ColumnReader& value_of) const;

@@ -44,8 +44,11 @@ Handle create(auto function, auto... arguments) {
 // Returns null if libnats has its own copy of OpenSSL.
 SSL_CTX* enable_tls(natsOptions* options) {
     static thread_local SSL_CTX* newest = nullptr;
-    CRYPTO_EX_new* const remember = [](void* context, auto...) { newest = static_cast<SSL_CTX*>(context); };
-    [[maybe_unused]] static const int registered = SSL_CTX_get_ex_new_index(0, nullptr, remember, nullptr, nullptr);
+    CRYPTO_EX_new* const remember = [](void* context, auto...) {
+        newest = static_cast<SSL_CTX*>(context);
+    };
+    [[maybe_unused]] static const int registered =
+        SSL_CTX_get_ex_new_index(0, nullptr, remember, nullptr, nullptr);
     newest = nullptr;
     check(natsOptions_SetSecure(options, true));
     return newest;
@@ -174,8 +177,12 @@ std::optional<Receipt> receipt_of(const NatsMessage& reply) {
     const auto error = body.find("error");
     if (error == body.end()) return Receipt{Status::confirmed};
     const auto reason = error->value("description", "");
-    // A stream's storage reports a message above its `max_bytes` as a server error.
-    const bool is_final = error->value("code", 0) == 400 || reason.ends_with(" large");
+    // Only its size is the message's fault. Other errors, such as for a sealed stream, are not. A
+    // stream's storage reports a message above its `max_bytes` without a code of its own.
+    constexpr int message_too_large = 10054, headers_too_large = 10097;
+    const int code = error->value("err_code", 0);
+    const bool is_final =
+        code == message_too_large || code == headers_too_large || reason.ends_with(" large");
     return Receipt{is_final ? Status::rejected : Status::failed, "JetStream: " + reason};
 }
 
@@ -222,8 +229,8 @@ public:
         }
     }
 
-    // A message also gets no answer while its stream restarts or elects a leader. So it is rejected
-    // only if JetStream says that no stream has its subject.
+    // A message also gets no answer while its stream restarts or elects a leader. The status is
+    // `failed` only if JetStream says that no stream has the subject, which may have wildcards.
     [[nodiscard]] Receipt explain_silence(const std::string& subject) try {
         const auto reply_to = next_inbox();
         check(natsConnection_PublishRequestString(
@@ -240,17 +247,14 @@ public:
             throw std::runtime_error(body["error"].value("description", ""));
         if (body.value("total", 1) == 0)
             return {
-                Status::rejected,
-                fmt::format("no JetStream stream has the subject \"{}\"", subject)};
+                Status::failed,
+                "no JetStream stream has this subject: create one, or correct the topic"};
+        return {Status::missing, "its JetStream stream does not respond"};
+    } catch (const DestinationError& forbidden) {
         return {
-            Status::missing,
-            fmt::format("the stream of the subject \"{}\" does not respond", subject)};
-    } catch (const Rejection& forbidden) {
-        return {
-            Status::missing,
-            fmt::format(
-                "no stream responds to the subject \"{}\", and the relay may not ask why: {}",
-                subject, forbidden.what())};
+            Status::missing, fmt::format(
+                                 "no JetStream stream responds, and the relay may not ask why: {}",
+                                 forbidden.what())};
     }
 
 private:
@@ -286,7 +290,8 @@ private:
     // The server answers in order, so any permission violation has arrived afterwards.
     void flush() {
         check(natsConnection_FlushTimeout(connection_.get(), timeout_.count()));
-        if (const auto text = violation(); !text.empty()) throw Rejection("NATS: " + text);
+        if (const auto text = violation(); !text.empty())
+            throw DestinationError("NATS: " + text + ": grant the permission");
     }
 
     [[nodiscard]] std::string violation() const {
@@ -339,14 +344,34 @@ public:
                 by_subject[subject] = session_->explain_silence(subject);
             receipts[i] = by_subject[subject];
         }
-    } catch (const Rejection&) {
+    } catch (const DestinationError&) {
         throw;
     } catch (const std::exception& error) {
-        session_.reset();
-        address_.unavailable(error.what());
+        disconnect(error);
+    }
+
+    void check_topic(const TopicPattern& topic) override {
+        if (const auto problem = subject_problem(topic.example); !problem.empty())
+            throw Rejection(problem);
+        // A column may contain dots, so only the whole tokens before it are certain.
+        const auto& prefix = topic.prefix;
+        const auto filter =
+            topic.is_fixed() ? prefix : prefix.substr(0, prefix.rfind('.') + 1) + '>';
+        Receipt answer;
+        try {
+            answer = session_->explain_silence(filter);
+        } catch (const std::exception& error) {
+            disconnect(error);
+        }
+        if (answer.status == Status::failed) throw DestinationError(answer.reason);
     }
 
 private:
+    [[noreturn]] void disconnect(const std::exception& cause) {
+        session_.reset();
+        address_.unavailable(cause.what());
+    }
+
     Address address_;
     std::unique_ptr<NatsSession> session_;
 };
@@ -355,6 +380,8 @@ private:
 
 SinkFactory nats(const SinkOptions& options) {
     const Address address("NATS", {"nats", 4222}, {"nats+tls", 4222}, options);
+    if (options.allow_unroutable)
+        address.invalid("only RabbitMQ can allow unroutable messages: leave that option out");
     if (!address.path.empty() || !address.parameters.empty())
         address.invalid("the URL takes no path or parameters; the subject is set as the topic");
     try {

@@ -1,8 +1,6 @@
 // Publishes to RabbitMQ over AMQP 0-9-1, with publisher confirms.
 #include "address.hpp"
 
-#include <rowq/text.hpp>
-
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -31,6 +29,7 @@ using Status = Receipt::Status;
 
 constexpr amqp_channel_t channel = 1;
 constexpr std::size_t max_short_string = 255;
+constexpr const char* long_routing_key = "the routing key is longer than 255 bytes";
 
 amqp_bytes_t bytes_of(std::string_view text) {
     return {text.size(), const_cast<char*>(text.data())};
@@ -82,7 +81,7 @@ amqp_socket_t* tls_socket(
 class AmqpSession {
 public:
     AmqpSession(const Address& address, const Address::Host& host)
-        : timeout_(address.options.timeout) {
+        : timeout_(address.options.timeout), allows_unroutable_(address.options.allow_unroutable) {
         open_socket(address, host);
         log_in(address);
         open_channel();
@@ -133,6 +132,23 @@ public:
         await_confirms();
         if (awaited.empty() || !blocked_.empty()) return;
         enable_confirms(); // any request shows whether only a queue is silent, or the server
+    }
+
+    // The default exchange routes to the queue that the key names. AMQP cannot list the bindings of
+    // other exchanges. A refusal closes the channel, so the session must not be used afterwards.
+    void check_route(const std::string& routing_key) {
+        if (allows_unroutable_ || !exchange_.empty()) return;
+        const int passive = 1;
+        amqp_queue_declare(
+            state(), channel, bytes_of(routing_key), passive, 0, 0, 0, amqp_empty_table);
+        const auto reply = amqp_get_rpc_reply(state());
+        if (reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION ||
+            reply.reply.id != AMQP_CHANNEL_CLOSE_METHOD)
+            return check_reply(reply);
+        // Other refusals only mean that the user may not inspect the queue.
+        if (fields_of<amqp_channel_close_t>(reply.reply).reply_code == AMQP_NOT_FOUND)
+            throw DestinationError(
+                "RabbitMQ has no queue of this name: declare it, or name an exchange in the URL");
     }
 
 private:
@@ -208,15 +224,17 @@ private:
                 text_of(fields_of<amqp_connection_close_t>(method).reply_text));
         if (method.id != AMQP_CHANNEL_CLOSE_METHOD) return;
         const auto& close = fields_of<amqp_channel_close_t>(method);
-        if (close.reply_code == AMQP_ACCESS_REFUSED || close.reply_code == AMQP_PRECONDITION_FAILED)
+        if (close.reply_code == AMQP_ACCESS_REFUSED)
+            throw DestinationError(
+                "RabbitMQ: " + text_of(close.reply_text) + ": grant the permission");
+        if (close.reply_code == AMQP_PRECONDITION_FAILED)
             throw Rejection("RabbitMQ: " + text_of(close.reply_text));
         throw std::runtime_error(text_of(close.reply_text));
     }
 
     // Returns why the message cannot be sent, or null.
     const char* send(const Message& message) {
-        if (message.topic.size() > max_short_string)
-            return "the routing key is longer than 255 bytes";
+        if (message.topic.size() > max_short_string) return long_routing_key;
         std::vector<amqp_table_entry_t> headers;
         std::size_t frame_size = 1'024; // more than the other properties take
         for (const auto& [name, value] : message.headers) {
@@ -238,7 +256,8 @@ private:
             properties._flags |= AMQP_BASIC_CONTENT_TYPE_FLAG;
             properties.content_type = bytes_of(type->second);
         }
-        const int mandatory = 1; // otherwise a message that no queue receives is just confirmed
+        // Unless it is mandatory, a message that no queue receives is just confirmed.
+        const int mandatory = allows_unroutable_ ? 0 : 1;
         check(amqp_basic_publish(
             state(), channel, bytes_of(exchange_), bytes_of(message.topic), mandatory, 0,
             &properties, bytes_of(message.payload.value_or(""))));
@@ -296,15 +315,17 @@ private:
             awaited, [&](const auto& one) { return one.second.message->id == id; });
         if (found == awaited.end()) return;
         *found->second.receipt = {
-            Status::rejected,
+            Status::failed,
             fmt::format(
-                R"(RabbitMQ: {}: no queue receives the routing key "{}" from the exchange "{}")",
-                return_reason_, printable(found->second.message->topic), exchange_)};
+                "RabbitMQ: {}: no queue receives it from the exchange \"{}\": bind one, or set "
+                "--allow-unroutable (allow_unroutable) to discard such messages",
+                return_reason_, exchange_)};
         awaited.erase(found);
     }
 
     Owned<amqp_connection_state_t_, amqp_destroy_connection> connection_{amqp_new_connection()};
     std::chrono::milliseconds timeout_;
+    bool allows_unroutable_;
     std::string exchange_;
     std::uint64_t last_tag_ = 0;
     std::string return_reason_; // of the returned message whose properties are next
@@ -330,19 +351,30 @@ public:
     }
 
     void publish(std::span<const Message> messages, std::span<Receipt> receipts) override {
-        auto session = std::move(session_); // any exception ends it
-        try {
-            session->publish(messages, receipts);
-        } catch (const Rejection&) {
-            throw;
-        } catch (const std::runtime_error& error) {
-            address_.unavailable(error.what());
-        }
-        session_ = std::move(session);
+        session_ = use_session([&](AmqpSession& session) { session.publish(messages, receipts); });
         throw_if_blocked();
     }
 
+    void check_topic(const TopicPattern& topic) override {
+        if (topic.example.size() > max_short_string) throw Rejection(long_routing_key);
+        if (topic.is_fixed())
+            use_session([&](AmqpSession& session) { session.check_route(topic.prefix); });
+    }
+
 private:
+    // Takes the session away, and returns it unless `action` throws.
+    std::unique_ptr<AmqpSession> use_session(const std::function<void(AmqpSession&)>& action) try {
+        auto session = std::move(session_);
+        action(*session);
+        return session;
+    } catch (const Rejection&) {
+        throw;
+    } catch (const DestinationError&) {
+        throw;
+    } catch (const std::runtime_error& error) {
+        address_.unavailable(error.what());
+    }
+
     void throw_if_blocked() const {
         if (!session_->blocked().empty()) address_.unavailable(session_->blocked());
     }

@@ -48,14 +48,16 @@ Subscription add_relay_subscription(Broker& broker, const WorkSubscription& work
         .secret_env = handler.secret_env.value_or(""),
         .ca_file = handler.ca_file.value_or(""),
         .cert_file = handler.cert_file.value_or(""),
-        .key_file = handler.key_file.value_or("")};
+        .key_file = handler.key_file.value_or(""),
+        .allow_unroutable = handler.allow_unroutable};
     sink.timeout = std::exchange(options.timeout, {}).value_or(sink.timeout);
     const auto sinks = sinks_for(sink);
-    if (check) sinks()->connect();
-    const auto table = work.table.to_table();
-    return options.apply_to(relay::subscribe(
-        broker, options.row_json ? table.row_json() : table, sinks,
-        {options.queue, options.all_queues, handler.topic.value_or(""), options.order}));
+    const auto table = options.row_json ? work.table.to_table().row_json() : work.table.to_table();
+    const relay::Options relayed{
+        options.queue, options.all_queues, handler.topic.value_or(""), options.order};
+    auto subscription = options.apply_to(relay::subscribe(broker, table, sinks, relayed));
+    if (check) relay::check_destinations(broker, table, sinks, relayed);
+    return subscription;
 } catch (const Error& error) {
     if (error.code() == ErrorCode::invalid_config) reject_options(work.options, error.what());
     throw;

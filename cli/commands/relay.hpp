@@ -5,7 +5,7 @@
 
 namespace rowq::cli {
 
-// With `check`, also connects to the message broker once, and throws if that fails.
+// With `check`, throws if the message broker or a destination is unavailable.
 Subscription add_relay_subscription(Broker& broker, const WorkSubscription& work, bool check);
 
 } // namespace rowq::cli

@@ -34,8 +34,9 @@ constexpr const char* work_footer =
     "  rowq work --config rowq.toml --id 17";
 
 constexpr const char* relay_footer =
-    "A job is done once the message broker has confirmed it. If the broker refuses a message for good,\n"
-    "the job is dead. While the broker is unavailable, jobs wait and use no attempts.\n"
+    "A job is done once the message broker has confirmed it. If its message is invalid or too large, the\n"
+    "job is dead. While the broker is unavailable, or a stream, queue or topic is missing, forbidden or\n"
+    "full, the jobs for it wait and use no attempts.\n"
     "Without --to, rowq runs the [[relay]] entries of the --config file.\n"
     "Examples:\n"
     "  rowq relay --to nats://localhost --topic 'orders.{kind}'\n"
@@ -236,7 +237,9 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
     relay.add_flag(
         "--row-json", options.row_json, "Publish all columns as JSON instead of the payload");
     relay.add_flag("--drain", command.drain, "Exit when no job is left to publish");
-    relay.add_flag("--check", command.check, "Validate the configuration, connect, and exit");
+    relay.add_flag(
+        "--check", command.check,
+        "Validate the configuration, look for the destinations, and exit");
 
     relay.option_defaults()->group("Security");
     add_work_option(
@@ -245,7 +248,9 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
     add_work_option(
         relay, "--secret-env", handler.secret_env,
         "The name of a variable with the password or token");
-    add_work_option(relay, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's");
+    add_work_option(
+        relay, "--ca-file", handler.ca_file,
+        "Trust these PEM certificates instead of the system's");
     add_work_option(relay, "--cert-file", handler.cert_file, "A PEM client certificate");
     add_work_option(
         relay, "--key-file", handler.key_file, "Its private key, if that has its own file");
@@ -261,9 +266,12 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
     add_work_duration(
         relay, "--timeout", options.timeout,
         "Maximum wait for a connection or a confirm. Default: 10s");
+    relay.add_flag(
+        "--allow-unroutable", handler.allow_unroutable,
+        "RabbitMQ: discard messages that no queue receives. Default: they wait");
     relay.add_option(
         "--dead-letter", options.dead_letter,
-        "Move refused jobs to this queue or table, so that their keys continue");
+        "Move dead jobs to this queue or table, so that their keys continue");
 }
 
 void check_work_options(const CLI::App& work, const WorkCommand& command) {

@@ -201,6 +201,10 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         if (command.dry_run) print_preview(broker, work, globals.json);
     }
     observer->log({.message = "the configuration is valid"});
+    if (command.relays)
+        observer->log(
+            {.message =
+                 "nothing was published, so write permissions, free space and RabbitMQ's bindings are untested"});
     return 0;
 }
 

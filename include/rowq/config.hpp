@@ -44,6 +44,7 @@ struct ROWQ_API Config {
         std::optional<std::string> topic = {}; ///< see relay::Options::topic
         std::optional<std::string> cert_file = {}; ///< see relay::SinkOptions::cert_file
         std::optional<std::string> key_file = {};  ///< see relay::SinkOptions::key_file
+        bool allow_unroutable = false;             ///< see relay::SinkOptions::allow_unroutable
     };
 
     /// The options that a kind inherits from its subscription, unless it sets them itself.

@@ -27,6 +27,8 @@ struct SubscriptionHealth {
     /// Why the database rejected a settlement. Empty again after a successful ack, or when a minute
     /// and a lease have passed without another rejection.
     std::string settlement_error = {};
+    /// See Subscription::destination_error(). For a relay, the topics that take no messages, and why.
+    std::string destination_error = {};
 };
 
 /// The use of the connection pool. All zero on SQLite.
@@ -51,7 +53,7 @@ struct Health {
     /// stuck. A database outage does not clear it, because the broker reconnects by itself.
     bool live = true;
     /// True if the broker is live and running, and its latest use of the database succeeded. A
-    /// pause does not clear it.
+    /// SubscriptionHealth::destination_error clears it, but a pause does not.
     bool ready = false;
     std::vector<std::string> problems = {};             ///< why `ready` is false; one sentence each
     std::vector<SubscriptionHealth> subscriptions = {}; ///< empty until start() has succeeded

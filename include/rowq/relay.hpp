@@ -36,11 +36,11 @@ struct Receipt {
     enum class Status : std::uint8_t {
         missing,   ///< no answer has arrived; the job is sent again, and uses no attempt
         confirmed, ///< stored durably; the job is acked
-        failed,    ///< refused for now, as by a full queue; the job is retried with backoff
-        rejected,  ///< refused for good; the job becomes dead
+        failed, ///< its destination is missing, forbidden or full; the job waits, and uses no attempt
+        rejected, ///< the message itself is invalid or too large; the job becomes dead
     };
     Status status = Status::missing; ///< the answer
-    std::string reason = {};         ///< recorded in the job's row, and logged
+    std::string reason = {};         ///< shown in logs, probes and a dead job's row
 };
 
 /// Throw it from Sink::publish() if a message was refused for good, and it is unknown which. The relay
@@ -50,11 +50,27 @@ public:
     using std::runtime_error::runtime_error;
 };
 
+/// Throw it from Sink::publish() if a destination takes no messages, and it is unknown which. The relay
+/// then publishes ever fewer topics at a time, and treats the one that it finds as Receipt::Status::failed.
+class ROWQ_API DestinationError : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+/// What is known about a topic before there is a message for it.
+struct TopicPattern {
+    std::string prefix = {};  ///< the template up to its first column, or the whole topic
+    std::string example = {}; ///< the template with "x" for each column
+
+    /// True if this is one topic, because the template has no column.
+    [[nodiscard]] bool is_fixed() const noexcept { return prefix == example; }
+};
+
 /// One connection to a message broker.
 ///
-/// Any exception but Rejection means that the message broker is unavailable. The relay then backs off,
-/// uses no attempts, and shows what() in logs, probes and heartbeats, so it must not hold a secret.
-/// Both methods must return within a bounded time, because a shutdown waits for them.
+/// Any exception but Rejection and DestinationError means that the message broker is unavailable. The
+/// relay then backs off, uses no attempts, and shows what() in logs, probes and heartbeats, so it must
+/// not hold a secret. All methods must return within a bounded time, because a shutdown waits for them.
 ///
 /// @par Thread safety
 /// The relay uses a sink from one thread at a time.
@@ -70,6 +86,11 @@ public:
     /// key, the relay passes a message only after the previous one was confirmed.
     /// @param receipts One for each message, to be filled in. They also count after an exception.
     virtual void publish(std::span<const Message> messages, std::span<Receipt> receipts) = 0;
+
+    /// Looks for a destination without publishing. Called after connect(), when a relay starts and by
+    /// check_destinations(). Returns if there is one, or if the sink cannot tell, which is the default.
+    /// @throws DestinationError if there is none; Rejection if no topic of this pattern can be valid.
+    virtual void check_topic(const TopicPattern& /*topic*/) {}
 };
 
 /// Creates a sink without connecting. A relay has about one per busy worker. Called from any thread.
@@ -85,6 +106,9 @@ struct SinkOptions {
     std::string cert_file = {};   ///< a PEM client certificate
     std::string key_file = {};    ///< its private key. Default: in `cert_file`
     std::chrono::milliseconds timeout{10'000}; ///< for connecting and for confirms: 100 ms to 1 h
+    /// Acks a job even if no queue receives its message, which is then lost. Default: the job waits
+    /// for a queue. Only rabbitmq() accepts it.
+    bool allow_unroutable = false;
 };
 
 /// NATS JetStream, at `nats://` or `nats+tls://`. Link `rowq::relay_nats`.
@@ -121,5 +145,15 @@ struct Options {
 ///   as Broker::subscribe() and, because it reads the table's definition, as Admin::info().
 ROWQ_API Subscription
 subscribe(Broker& broker, const AnyTable& table, SinkFactory sinks, const Options& options = {});
+
+/// Connects, and looks for the destination of the topic without publishing. If the topic has columns,
+/// also looks for those of the first 100 due and the first 100 scheduled jobs. Thread safe.
+///
+/// NATS and RabbitMQ reveal permissions, bindings and free space only when a message is published.
+///
+/// @throws Error `connect` if the message broker or a destination is unavailable; `invalid_config` for
+///   an invalid template; otherwise as Admin::list().
+ROWQ_API void check_destinations(
+    Broker& broker, const AnyTable& table, const SinkFactory& sinks, const Options& options = {});
 
 } // namespace rowq::relay

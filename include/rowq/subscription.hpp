@@ -51,6 +51,7 @@ struct SubscriptionOptions : JobOptions {
     std::map<std::string, int> weights;
     CustomSql custom;
     std::function<void()> readiness_check;
+    std::function<std::string()> destination_error;
     std::optional<std::chrono::milliseconds> keep_done;
     std::optional<std::chrono::milliseconds> keep_dead;
     std::shared_ptr<consume::Inbox> inbox; // set if a Receiver takes the jobs
@@ -259,6 +260,16 @@ public:
     /// @param check Called by the workers, possibly concurrently, before each claim and each poll.
     Subscription& readiness_check(std::function<void()> check) {
         options_->readiness_check = std::move(check);
+        return *this;
+    }
+
+    /// Reports a failing destination that only some jobs need, as a relay does. Unlike a failed
+    /// readiness_check(), it does not stop claims, so the handler should snooze those jobs. Default: none.
+    ///
+    /// @param read Returns the text for Broker::health(), Admin::explain() and Admin::doctor(), or ""
+    ///   if nothing fails. Called from any thread. It must neither block nor throw.
+    Subscription& destination_error(std::function<std::string()> read) {
+        options_->destination_error = std::move(read);
         return *this;
     }
 

@@ -416,6 +416,7 @@ private:
         one.handler.to = entry.text("to").value_or("");
         entry.require(entry.has("to"), "a relay needs a message broker: to = \"nats://HOST\"");
         one.handler.topic = entry.text("topic");
+        update(one.handler.allow_unroutable, entry.flag("allow_unroutable"));
         one.handler.cert_file = read_path(entry, "cert_file");
         one.handler.key_file = read_path(entry, "key_file");
         read_credentials(entry, one.handler);

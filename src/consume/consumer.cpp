@@ -552,6 +552,9 @@ Consumer::Status Consumer::status() const {
         delivery_history_.skipped()};
     auto& health = status.health;
     health.settlement_error = delivery_history_.settlement_error();
+    if (const auto& read = config_.options->destination_error) health.destination_error = read();
+    if (!health.destination_error.empty())
+        status.problems.push_back({"destination_unavailable", health.destination_error});
     constexpr std::size_t max_jobs = 50;
     for (const auto& [id, error] : delivery_history_.rejections(max_jobs))
         status.problems.push_back({"settlement_rejected", error, {}, id});

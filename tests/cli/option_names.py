@@ -22,7 +22,7 @@ NAMES = {
         "cli toml": """all_queues ca_file db exec headers kind listen log_format password_command post
             queue row_json secret_file table with_parents""",
         "c++": """batch_bytes clock dialect max_workers middleware observer on_decode_error on_failure password
-            readiness_check use_control_tables""",
+            destination_error readiness_check use_control_tables""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
         "toml": """backlog_refresh cwd db_env defaults env limit relay retry_statuses route schedule
             secret_env subscription worker_pool""",

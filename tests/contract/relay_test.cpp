@@ -116,8 +116,8 @@ TEST_P(Relaying, repeats_an_unconfirmed_message_in_its_place_and_with_its_id) {
     drain();
     EXPECT_EQ(stored, (Stored{{"a", "123"}}));
     EXPECT_EQ(ids.size(), 3U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry_after), 1U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::snooze), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Kind::retry_after), 0U);
+    EXPECT_EQ(recorder->settled(Outcome::Kind::snooze), 2U);
 }
 
 TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
@@ -139,6 +139,24 @@ TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
     EXPECT_EQ(stored, (Stored{{"a", "123"}}));
     EXPECT_TRUE(eventually([&] { return worker->health().ready; }));
+}
+
+TEST_P(Relaying, finds_the_failing_topic_and_lets_only_its_jobs_wait) {
+    for (const char* key : {"a", "b", "c"}) push(key, {"1", "2"});
+    const auto is_forbidden = std::make_shared<std::atomic<bool>>(true);
+    answer = [is_forbidden](const relay::Message& message) {
+        if (message.topic == "b" && *is_forbidden) throw relay::DestinationError("forbidden");
+        return Status::confirmed;
+    };
+    subscribe("{partition_key}").max_attempts(1);
+    worker->start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
+    ASSERT_TRUE(eventually([&] { return !worker->health().ready; }));
+    EXPECT_EQ(worker->health().subscriptions.at(0).destination_error, "topic \"b\": forbidden");
+    *is_forbidden = false;
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 6));
+    EXPECT_EQ(stored, (Stored{{"a", "12"}, {"b", "12"}, {"c", "12"}}));
+    EXPECT_TRUE(worker->health().ready);
 }
 
 TEST_P(Relaying, maps_columns_and_headers) {

@@ -46,6 +46,13 @@ class Kafka(scenarios.EveryBroker, support.RelayTest):
     def create(self, topic):
         if self.cluster:
             self.mock("topic_create", topic.encode(), PARTITIONS, 1)
+            self.mock("topic_set_error", topic.encode(), 0)
+
+    def delete(self, topic):
+        self.mock("topic_set_error", topic.encode(), KafkaError.UNKNOWN_TOPIC_OR_PART)
+        # The mock still stores messages for the topic, so make producers read the metadata again.
+        self.take_down()
+        self.bring_up()
 
     def consume(self, topic):
         consumer = confluent_kafka.Consumer({
@@ -86,13 +93,15 @@ class Kafka(scenarios.EveryBroker, support.RelayTest):
         self.drain()
         self.assertEqual(len(self.bodies()), 50)
 
-    def test_a_forbidden_message_dies(self):
+    def test_events_wait_for_a_permission(self):
         self.mock("topic_set_error", b"forbidden", KafkaError.TOPIC_AUTHORIZATION_FAILED)
-        self.expect_rejection("authorization failed", topic="forbidden")
+        self.expect_waiting(self.start(), "forbidden", "authorization failed", lambda: self.create("forbidden"))
 
-    def test_an_unroutable_message_dies(self):
-        self.mock("topic_set_error", b"nowhere", KafkaError.UNKNOWN_TOPIC_OR_PART)
-        self.expect_rejection("Unknown topic", topic="nowhere")
+    def test_events_wait_if_only_writing_is_forbidden(self):
+        self.mock("push_request_errors", PRODUCE, 1, KafkaError.TOPIC_AUTHORIZATION_FAILED)
+        self.sql(self.insert_events(0, 3, keys=1))
+        self.assertIn("authorization failed", self.drain())
+        self.assertEqual([int(body) for body in self.bodies()], [0, 1, 2])
 
     def test_properties_cannot_weaken_the_guarantees(self):
         self.expect_failure("sets the property acks", self.url + "?acks=0")

@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import socket
 import sqlite3
 import ssl
@@ -61,15 +62,25 @@ class Nats(scenarios.RealServer, support.RelayTest):
         cls.server = Server("nats")
         cls.url = cls.server.url
         folder = certificates()
-        secure = Server("nats", f"""
+        cls.secure = secure = Server("nats", f"""
             tls {{ cert_file: "{folder}/server.pem", key_file: "{folder}/server.key", ca_file: "{folder}/ca.pem", verify: true }}
             authorization {{ users: [{{user: app, password: '{PASSWORD}', permissions: {{publish: {{deny: forbidden}}}}}}] }}""")
         cls.tls_url = secure.url.replace("nats://127.0.0.1", "nats+tls://app@localhost")
+        with closing(Client(cls.tls_url)) as client:
+            client.call("STREAM.CREATE.forbidden", name="forbidden", subjects=["forbidden"])
 
     def create(self, topic, capacity=-1):
         name = topic.replace(".", "_")
         with closing(Client(self.url)) as client:
             client.call(f"STREAM.CREATE.{name}", name=name, subjects=[topic], max_msgs=capacity, discard="new", max_msg_size=100_000)
+
+    def delete(self, topic):
+        with closing(Client(self.url)) as client:
+            client.call(f"STREAM.DELETE.{topic}")
+
+    def purge(self, topic):
+        with closing(Client(self.url)) as client:
+            client.call(f"STREAM.PURGE.{topic}")
 
     def consume(self, topic):
         name = topic.replace(".", "_")
@@ -87,10 +98,47 @@ class Nats(scenarios.RealServer, support.RelayTest):
         self.rowq("init", "--order", "key", "--with", "trigger", "--claim", "row-lock")
         self.test_two_relays_keep_every_event_in_order_through_crashes()
 
-    def test_a_forbidden_message_dies(self):
+    def test_events_wait_for_a_permission(self):
+        def grant():
+            config = self.secure.folder / "nats.conf"
+            config.write_text(config.read_text().replace("deny: forbidden", "deny: other"))
+            self.secure.signal(signal.SIGHUP)
+
         self.url = self.tls_url
         self.create(self.topic)
-        self.expect_rejection("Permissions Violation", *self.credentials(), topic="forbidden")
+        self.expect_waiting(self.start(*self.credentials()), "forbidden", "Permissions Violation", grant)
+
+    def test_events_wait_for_a_sealed_stream_to_be_replaced(self):
+        with closing(Client(self.url)) as client:
+            config = client.call("STREAM.CREATE.old", name="old", subjects=["old"])["config"]
+            client.call("STREAM.UPDATE.old", **config | {"sealed": True})
+        self.expect_waiting(self.start(), "old", "sealed", lambda: (self.delete("old"), self.create("old")))
+
+    def test_events_of_a_table_without_a_due_time_wait_in_order(self):
+        late = self.topic + "late"
+        self.sql(f"""CREATE TABLE events (id bigserial PRIMARY KEY, target text, account text NOT NULL, payload text);
+            INSERT INTO events (target, account, payload) SELECT '{late}', mod(n, 100), n FROM generate_series(0, 299) n;
+            INSERT INTO events (target, account, payload) VALUES ('{self.topic}', 'other', 'goes on')""")
+        config = self.file("rowq.toml", '[[table]]\nname = "events"\nid = "id"\npayload = "payload"\npartition_key = "account"')
+        options = "--config", config, "--table", "events"
+        self.expect_failure(late, self.url, "--topic", "{target}", *options)
+        relay = self.start(*options, "--batch", "10", topic="{target}")
+        support.eventually(lambda: late in relay.problems() and len(self.sql("SELECT id FROM events")) == 300)
+        self.create(late)
+        support.eventually(lambda: not self.sql("SELECT id FROM events"))
+        numbers = [int(message.body) for message in self.consume(late)]
+        for key in range(100):
+            self.assertEqual([n for n in numbers if n % 100 == key], [key, key + 100, key + 200])
+
+    def test_check_looks_for_a_stream_that_fits_the_template(self):
+        template = self.topic + ".eu.a{kind}"
+        self.expect_failure("no JetStream stream", self.url, "--topic", template)
+        for subject in ".eu.a.b", ".*.ab", ".>":
+            with self.subTest(subject), closing(Client(self.url)) as client:
+                client.call("STREAM.CREATE.fits", name="fits", subjects=[self.topic + subject])
+                result = self.rowq("relay", "--check", "--to", self.url, "--topic", template, check=False)
+                self.delete("fits")
+                self.assertEqual(result.returncode, 0, result.stdout)
 
     def test_a_message_above_the_limit_of_its_stream_dies(self):
         self.expect_rejection("size exceeds", payload="x" * 200_000)
@@ -118,7 +166,7 @@ class Nats(scenarios.RealServer, support.RelayTest):
     def test_a_token_comes_from_a_variable_and_hosts_are_tried_in_turn(self):
         url = Server("nats", "authorization { token: hunter2 }").url.replace("//", "//127.0.0.1:1,")
         self.expect_failure("Authorization", url)
-        self.rowq("relay", "--check", "--to", url, "--secret-env", "TOKEN", env={**os.environ, "TOKEN": "hunter2"})
+        self.rowq("relay", "--drain", "--to", url, "--secret-env", "TOKEN", env={**os.environ, "TOKEN": "hunter2"})
 
     def test_a_handshake_that_stalls_times_out(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -130,6 +178,6 @@ class Nats(scenarios.RealServer, support.RelayTest):
                      ("HOST:PORT", "nats://a:hunter2"), ("%25", "nats://a:hunter2%@host"),
                      ("not set", self.url, "--secret-env", "hunter2"), ("cannot be read", self.url, "--secret-file", "hunter2"),
                      ("need TLS", self.url, "--ca-file", "ca.pem"), ("braces", self.url, "--topic", "{kind"),
-                     ("tenant", self.url, "--topic", "{tenant}")]:
+                     ("tenant", self.url, "--topic", "{tenant}"), ("only RabbitMQ", self.url, "--allow-unroutable")]:
             with self.subTest(case):
                 self.expect_failure(*case)

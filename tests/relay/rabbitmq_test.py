@@ -43,6 +43,10 @@ class Rabbitmq(scenarios.RealServer, support.RelayTest):
         with self.connect() as connection:
             connection.channel().queue_delete(topic)
 
+    def purge(self, topic):
+        with self.connect() as connection:
+            connection.channel().queue_purge(topic)
+
     def consume(self, topic):
         with self.connect() as connection:
             channel = connection.channel()
@@ -52,8 +56,18 @@ class Rabbitmq(scenarios.RealServer, support.RelayTest):
         return [Message(method.routing_key, fields.headers.get("rowq-key"), fields.message_id, fields.headers, body)
                 for method, fields, body in found]
 
-    def test_a_forbidden_message_dies(self):
-        self.expect_rejection("ACCESS_REFUSED", *self.credentials(), url=self.tls_url, topic="forbidden")
+    def test_events_wait_for_a_permission(self):
+        self.create("forbidden")
+        self.expect_waiting(self.start(*self.credentials(), url=self.tls_url), "forbidden", "ACCESS_REFUSED",
+                            lambda: self.control("clear_topic_permissions", "app"))
+
+    def test_events_without_a_subscriber_can_be_allowed(self):
+        config = self.file("rowq.toml", f'[[relay]]\nto = "{self.url}"\ntopic = "{{kind}}"\nallow_unroutable = true')
+        for drain in lambda: self.drain("--allow-unroutable"), lambda: self.rowq("--config", config, "relay", "--drain"):
+            self.push("a", "discarded", "nowhere")
+            self.push("a", "arrives")
+            drain()
+            self.assertEqual((self.bodies(), self.backlog()), (["arrives"], 0))
 
     def test_headers_that_fit_no_frame_do_not_break_the_connection(self):
         self.expect_rejection("frame_max", url=self.server.url, headers='{"a": "%s"}' % ("x" * 200_000))

@@ -14,10 +14,11 @@ import psycopg
 from support import PASSWORD, SLOW, TIMEOUT, certificates, eventually, postgres
 
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+MISSING = "no JetStream stream|no queue|Unknown topic"
 
 
 class EveryBroker:
-    """Needs take_down(), bring_up(), `deduplicates` and `tls_scheme`."""
+    """Needs take_down(), bring_up(), delete(topic), `deduplicates` and `tls_scheme`."""
 
     greeting = b""  # what the server sends before the TLS handshake
 
@@ -61,6 +62,44 @@ class EveryBroker:
 
     def test_a_message_that_is_too_large_is_not_overtaken(self):
         self.expect_rejection("large", payload="x" * 2_000_000)
+
+    def test_events_wait_for_a_destination_that_is_created_after_the_start(self):
+        url = self.url.partition("?exchange")[0]  # AMQP can look up a queue, but no binding
+        self.delete(self.topic)
+        self.expect_failure(f"{self.topic}.*({MISSING})", url, "--topic", self.topic)
+        relay = self.start(url=url, topic=self.topic)
+        eventually(lambda: re.search(MISSING, relay.problems()))
+        self.sql(self.insert_events(0, 30, keys=3))
+        eventually(lambda: re.search(MISSING, relay.log.read_text()))
+        self.expect_outage(relay, self.topic)
+        self.create(self.topic)
+        eventually(lambda: self.backlog() == 0 and not relay.problems())
+        numbers = [int(body) for body in self.bodies()]
+        for key in range(3):
+            self.assertEqual([n for n in numbers if n % 3 == key], list(range(key, 30, 3)))
+        self.rowq("relay", "--check", "--to", url, "--topic", self.topic)
+
+    def test_events_wait_for_a_destination_that_was_deleted(self):
+        other = self.topic + "other"
+        self.create(other)
+        relay = self.start()
+        self.push("a", "a0", other)
+        eventually(lambda: self.backlog() == 0)
+        self.delete(other)
+        self.expect_waiting(relay, other, MISSING, lambda: self.create(other))
+
+    def test_check_looks_for_the_destinations_of_waiting_events(self):
+        self.create(self.topic + "other")
+        self.push("a", "fine", self.topic + "other")
+        self.push("b", "waits")
+        self.delete(self.topic)
+        self.expect_failure(f'to topic "{self.topic}": [^;]*$', self.url.partition("?exchange")[0], "--topic", "{kind}")
+
+    def test_events_wait_if_the_template_makes_every_topic_invalid(self):
+        template = "x" * 1000 + "{kind}"
+        self.push("a", "waits")
+        self.expect_failure("change the relay's topic", self.url, "--topic", template)
+        self.expect_outage(self.start(topic=template), "change the relay's topic")
 
     def test_a_lower_id_that_commits_late_is_sent(self):
         self.start()
@@ -135,8 +174,8 @@ class EveryBroker:
 
 
 class RealServer(EveryBroker):
-    """Needs `server`, and `tls_url`, where the user app needs a client certificate and PASSWORD, and may
-    not publish to the topic "forbidden"."""
+    """Needs purge(topic), `server`, and `tls_url`, where the user app needs a client certificate and
+    PASSWORD, and may not publish to the topic "forbidden"."""
 
     def take_down(self):
         self.server.signal(signal.SIGKILL)
@@ -149,20 +188,13 @@ class RealServer(EveryBroker):
         return ["--cert-file", f"{folder}/app.pem", "--key-file", f"{folder}/app.key",
                 "--secret-file", self.file("secret", password + "\n"), *(["--ca-file", f"{folder}/{ca}.pem"] if ca else [])]
 
-    def test_an_unroutable_message_dies(self):
-        self.expect_rejection("NO_ROUTE|no JetStream stream", topic="nowhere")
-
-    def test_a_full_destination_delays_only_its_key(self):
+    def test_events_wait_for_a_full_destination(self):
         small = self.topic + "small"
-        self.create(small, capacity=1)
-        for key, payload, topic in ("a", "1", small), ("a", "2", small), ("a", "3", None), ("b", "4", None):
-            self.push(key, payload, topic)
-        self.start()
-        eventually(lambda: re.search("full|maximum messages", self.rowq("explain", "2").stdout))
-        self.assertEqual([message.body for message in self.consume(small)], [b"1"])  # makes room
-        eventually(lambda: self.backlog() == 0)
-        self.assertEqual([message.body for message in self.consume(small)], [b"2"])
-        self.assertEqual(self.bodies(), ["4", "3"])
+        self.create(small, capacity=2)
+        for _ in range(2):
+            self.push("a", "fills it", small)
+        self.drain()
+        self.expect_waiting(self.start(), small, "full|maximum messages", lambda: self.purge(small))
 
     def test_a_frozen_server_gets_no_ack_and_does_not_hold_up_a_stop(self):
         relay = self.start("--timeout", "1s")
@@ -175,7 +207,7 @@ class RealServer(EveryBroker):
         self.assertEqual(relay.process.wait(60), 0)
 
     def test_tls_refuses_a_wrong_certificate(self):
-        self.rowq("relay", "--check", "--to", self.tls_url, *self.credentials())
+        self.rowq("relay", "--check", "--to", self.tls_url, "--topic", "{kind}", *self.credentials())
         self.expect_failure("(?i)certificate", self.tls_url, *self.credentials(ca="other-ca"))
         self.expect_failure("(?i)certificate", self.tls_url, *self.credentials(ca=None))
         self.expect_failure("mismatch|verify failed", self.tls_url.replace("localhost", "127.0.0.1"), *self.credentials())
@@ -191,7 +223,7 @@ class RealServer(EveryBroker):
         self.assertRegex(shown, "ACCESS_REFUSED|Authorization Violation")
         self.assertNotIn("hunter2", shown)
         self.credentials()
-        eventually(lambda: not relay.problems())
+        eventually(lambda: "is unavailable" not in relay.problems())
 
     @unittest.skipUnless(SLOW, "takes minutes")
     def test_a_million_events_need_under_100_mb(self):

@@ -152,8 +152,8 @@ class RelayTest(unittest.TestCase):
     def drain(self, *options, url=None):
         return self.rowq("relay", "--to", url or self.url, "--topic", "{kind}", "--drain", *options).stdout
 
-    def start(self, *options, url=None):
-        relay = Relay([os.environ["ROWQ"], "--db", self.db, "relay", "--to", url or self.url, "--topic", "{kind}",
+    def start(self, *options, url=None, topic="{kind}"):
+        relay = Relay([os.environ["ROWQ"], "--db", self.db, "relay", "--to", url or self.url, "--topic", topic,
                        *options], self.folder / uuid.uuid4().hex)
         self.addCleanup(relay.kill)
         return relay
@@ -174,6 +174,26 @@ class RelayTest(unittest.TestCase):
         self.assertTrue(dead)
         self.assertRegex(errors, pattern)
         self.assertIsNone(behind[0])
+
+    def expect_waiting(self, relay, topic, reason, repair):
+        """`topic` takes no messages until repair(). Its key waits, another goes on, and all views say why."""
+        for key, payload, to in ("a", "a1", topic), ("a", "a2", topic), ("a", "a3", None), ("b", "b1", None):
+            self.push(key, payload, to)
+        [(first,)] = self.sql("SELECT id FROM rowq_jobs WHERE payload = 'a1'")
+
+        def is_explained_by(view):
+            self.assertEqual(self.sql("SELECT errors FROM rowq_jobs WHERE failed_at IS NOT NULL"), [])
+            return re.search(f"(?s){topic}.*({reason})", view())
+
+        for view in (relay.problems, relay.log.read_text, lambda: self.rowq("explain", str(first)).stdout,
+                     lambda: self.rowq("doctor", check=False).stdout):
+            eventually(lambda: is_explained_by(view))
+        self.push("b", "b2")
+        eventually(lambda: self.sql("SELECT attempt FROM rowq_jobs") == [(1,)] * 3)
+        repair()
+        eventually(lambda: self.backlog() == 0 and not relay.problems())
+        self.assertEqual([message.body for message in self.consume(topic)][-2:], [b"a1", b"a2"])
+        self.assertEqual(set(self.bodies()), {"a3", "b1", "b2"})
 
     def expect_outage(self, relay, reason):
         """Job 1 waits, and all three views say why."""

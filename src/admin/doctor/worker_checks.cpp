@@ -60,11 +60,13 @@ void report_worker_problems(Examination& exam) {
         Severity severity;
         const char* message;
     };
-    constexpr std::array<Meaning, 5> meanings{
+    constexpr std::array<Meaning, 6> meanings{
         {{"settlement_rejected", Severity::error,
           "the database rejects a job's outcome, so the job runs again even if it succeeded"},
          {"claim_rejected", Severity::error,
           "the database rejects a job's claim, so it cannot run"},
+         {"destination_unavailable", Severity::error,
+          "a relay's destination takes no messages, so the jobs for it wait"},
          {"limit_unenforceable", Severity::error,
           "a worker cannot enforce a limit, so it starts no job of that queue"},
          {"limits_unreadable", Severity::warning, "a worker would ignore a new limit"},

@@ -131,6 +131,7 @@ private:
     void add_recorded_decode_error();
     void add_cancel_request();
     void add_rejections();
+    void add_unavailable_destination();
     void add_read_only();
     void add_unresponsive_workers();
     void add_unenforceable_limit();
@@ -197,6 +198,7 @@ std::vector<Reason> ReasonList::decide() && {
         add_read_only();
         return std::move(reasons_);
     }
+    add_unavailable_destination();
     // A head that is merely due waits for the same things as this job, so those come first.
     const bool head_is_due = facts_.fifo_head && facts_.fifo_head->job.state == JobState::due;
     add_waits();
@@ -420,6 +422,17 @@ void ReasonList::add_rejections() {
                  ? "Remove the cause of the error. Until then, no run of the job can be recorded."
                  : "Remove the cause of the error. Workers try again every 10 s.",
              {{"worker", problem.worker}}});
+    }
+}
+
+void ReasonList::add_unavailable_destination() {
+    for (const auto& problem : facts_.live.problems_of(job())) {
+        if (problem.code != "destination_unavailable") continue;
+        reasons_.push_back(
+            {problem.code,
+             "A destination of this queue's relay takes no messages. The jobs for it wait, and use no attempts.",
+             "Fix the error at the message broker. The relay keeps trying.",
+             {{"error", problem.message}, {"worker", problem.worker}}});
     }
 }
 

@@ -103,6 +103,12 @@ TEST_P(MysqlConnecting, follows_ssl_mode_in_the_url) {
         EXPECT_FALSE(refused(own("ssl_mode=required")).retryable());
 }
 
+TEST_P(MysqlConnecting, never_ignores_a_ca_file) {
+    const std::string public_authorities = "ssl_ca=/etc/ssl/certs/ca-certificates.crt";
+    EXPECT_FALSE(refused(own(public_authorities)).retryable());
+    EXPECT_FALSE(refused(own(public_authorities + "&ssl_mode=required")).retryable());
+}
+
 TEST_P(MysqlConnecting, sends_nothing_when_tls_is_required_but_not_offered) {
     // Clears CLIENT_SSL in the greeting, as an attacker on the network would.
     Relay relay("127.0.0.1", std::to_string(address_->port));

@@ -166,4 +166,6 @@ def _mysql_tls(options: dict[str, Any]) -> dict[str, Any]:
     if unknown := given.keys() - {"ssl_ca", "ssl_mode", "ssl_verify_cert", "ssl_verify_identity"}:
         raise ConfigError(f"rowq cannot use the database's {min(unknown)}: set the backend's URL")
     mode = given.get("ssl_mode", "verify" if given else "").lower()
-    return {"ssl_mode": "verified" if "verify" in mode else mode, "ssl_ca": given.get("ssl_ca")}
+    if "verify" not in mode:
+        return {"ssl_mode": mode}  # Django's own connections then ignore the CA file too
+    return {"ssl_mode": "verified", "ssl_ca": given.get("ssl_ca")}

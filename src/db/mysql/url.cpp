@@ -19,7 +19,11 @@ MysqlUrl::MysqlUrl(std::string_view url)
     for (const auto& one : hosts_of(url))
         hosts.push_back({one.name, one.port.empty() ? 0 : number("port", one.port, 65'535)});
     select_host(0);
+    if (std::ranges::any_of(parts.options, [](const auto& one) { return one.first == "ssl_ca"; }))
+        tls = MysqlTls::verified;
     for (const auto& [key, value] : parts.options) set(key, value);
+    if (!ca_file.empty() && tls != MysqlTls::verified)
+        reject("its ssl_mode would ignore ssl_ca; set ssl_mode=verified, or remove ssl_ca");
     if (database.empty()) reject("it names no database; write mysql://user@host/database");
     if (user.empty()) reject("it names no user; write mysql://user@host/database");
     if (hosts.size() == 1) return;

@@ -26,7 +26,7 @@ enum class MysqlTls : std::uint8_t {
 // both work with either server. Several hosts are separated by commas. Options:
 //   socket=PATH            Unix socket to use instead of host and port
 //   ssl_mode=MODE          disabled, preferred (the default), required or verified
-//   ssl_ca=PATH            CA certificates to trust instead of the system's
+//   ssl_ca=PATH            CA certificates to trust instead of the system's; implies verified
 //   connect_timeout=N      in seconds
 //   single_writer=BOOL     true declares that all writes go to one node of a cluster
 //   allow_cleartext_password=BOOL  true reveals the password even to an unverified server

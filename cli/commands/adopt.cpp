@@ -28,8 +28,7 @@ void run(const GlobalOptions& globals, const AdoptCommand& command) {
                 {{"subject", open.subject},
                  {"text", open.text},
                  {"evidence", open.evidence},
-                 {"answers", open.answers},
-                 {"first_is_likely", open.first_is_likely}});
+                 {"answers", open.answers}});
         print_json(
             {{"table", command.table},
              {"toml", proposal.toml},

@@ -59,12 +59,12 @@ preview_table(Broker& broker, const AnyTable& table, const PreviewOptions& optio
 
 /// Something that decides whether jobs run, and that the table does not show.
 struct OpenQuestion {
-    std::string subject = {};  ///< a column's name, or a topic such as "ack"
+    std::string subject = {};  ///< a column's name, or a topic such as "ack" or "data"
     std::string text = {};     ///< what to decide
     std::string evidence = {}; ///< what the table does show
-    /// TOML lines to choose from, of which none may apply. `?` stands for a value to fill in.
+    /// TOML lines to choose from, of which none may apply. Their order is no recommendation.
+    /// `?` stands for a value to fill in.
     std::vector<std::string> answers = {};
-    bool first_is_likely = false; ///< whether names or evidence favour the first answer
 };
 
 /// A table description for a person to review. Both forms include the other members. While they
@@ -72,11 +72,11 @@ struct OpenQuestion {
 struct TableProposal {
     std::string toml = {};                    ///< a `[[table]]` entry
     std::string cpp = {};                     ///< the same as a call of rowq::table()
-    std::vector<OpenQuestion> questions = {}; ///< the members below assume their likely answers
+    std::vector<OpenQuestion> questions = {}; ///< what a person must decide
     std::vector<std::string> notes = {}; ///< problems, warnings and the effects of missing columns
     std::vector<std::string> indexes = {}; ///< the DDL of the indexes that claims need, if missing
-    std::optional<TablePreview> preview =
-        {}; ///< empty if a value is missing or a note has a problem
+    /// Empty if a question offers answers or a note has a problem. `indexes` is then empty too.
+    std::optional<TablePreview> preview = {};
 };
 
 /// Proposes a description of an existing table from its types, defaults, constraints, indexes and

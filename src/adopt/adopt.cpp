@@ -9,6 +9,8 @@
 #include <rowq/adopt.hpp>
 #include <rowq/config.hpp>
 
+#include <algorithm>
+
 namespace rowq::detail::adopt { namespace {
 
 // Says what workers will do where the table lacks a column.
@@ -29,20 +31,15 @@ void explain_missing_roles(const TableSpec& table, std::vector<std::string>& not
             (table.has(Role::queue) ? "queue." : "table with the same columns."));
 }
 
-// Loads the likely description as a worker would, and adds what the worker would report and do.
+// Loads the description as a worker would, and adds what the worker would report and do. Adds
+// nothing while a role is open, because the answer would change the preview and the indexes.
 void review(Proposal& proposal, Broker& broker, db::Database& database) try {
-    Proposal likely{proposal.table, likely_settings(proposal)};
-    for (auto& setting : likely.settings) {
-        if (setting.value.contains("lease")) {
-            setting.value["lease"] = "1h";
-            proposal.notes.emplace_back("A lease is assumed to last 1h.");
-        }
-        if (std::ranges::none_of(setting.value, &SettingValue::is_null)) continue;
-        proposal.notes.push_back("There is no preview, because " + setting.key + " lacks a value.");
+    if (std::ranges::any_of(
+            proposal.questions, [](const auto& open) { return !open.answers.empty(); }))
         return;
-    }
+    const Proposal settled{proposal.table, proposal.settings};
     const auto described =
-        parse_config(format_toml(likely), "the description").tables.at(proposal.table);
+        parse_config(format_toml(settled), "the description").tables.at(proposal.table);
     TableSpec table(Access::description(described));
     const auto& dialect = sql::dialect_for(database.kind());
     const auto catalog = preflight::read_catalog(database, table);
@@ -96,8 +93,7 @@ TableProposal propose_table(Broker& broker, const std::string& table) {
     TableProposal result{format_toml(proposal), format_cpp(proposal), {},
                          proposal.notes,        proposal.indexes,     proposal.preview};
     for (const auto& open : proposal.questions) {
-        result.questions.push_back(
-            {open.subject, open.text, open.evidence, {}, open.first_is_likely});
+        result.questions.push_back({open.subject, open.text, open.evidence});
         for (const auto& answer : open.answers)
             result.questions.back().answers.push_back(toml_line(answer));
     }

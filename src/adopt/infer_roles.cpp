@@ -8,6 +8,7 @@
 #include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>
@@ -37,10 +38,13 @@ Setting error_role(Evidence column) {
     return column.max_length ? setting.with("max_length", *column.max_length) : setting;
 }
 
+// Only its values show that an integer is a time, and not a duration.
 bool is_plain_time(Evidence c) {
-    return c.shape == Shape::time && !c.format.empty() && !c.has_marker;
+    return c.shape == Shape::time && !c.format.empty() && !c.has_marker &&
+           !(is_integer(c) && c.values.empty());
 }
 bool is_past_event(Evidence c) { return is_plain_time(c) && c.starts_null() && !c.has_future; }
+bool may_time_retries(Evidence c) { return c.shape == Shape::time && c.hints({"next", "retry"}); }
 bool is_free_text(Evidence c) { return c.shape == Shape::label && sql::is_text(c); }
 bool can_hold_payload(Evidence c) {
     return c.shape == Shape::document || (c.shape == Shape::label && c.allowed.empty());
@@ -50,22 +54,26 @@ bool has_content(Evidence c) {
         return !value.empty() && value != "{}" && value != "[]" && value != "null";
     });
 }
-bool hints_at_owner(Evidence c) {
-    return c.hints({"lock", "worker", "owner", "claim", "reserv", "pick", "lease"});
+
+// Whether the column only numbers the rows or dates their changes, and so needs no question.
+bool is_bookkeeping(Evidence c) {
+    if (c.in_predicate) return false;
+    return sql::is_sequence(c) ||
+           (c.shape == Shape::time && c.is_named({"updatedat", "modifiedat"}) && !c.has_future &&
+            !c.has_marker && !c.indexed);
 }
 
-// Whether the evidence rules out that the column holds jobs back.
-bool is_only_data(Evidence c) {
-    if (c.in_predicate) return false;
-    if (c.shape == Shape::document || c.shape == Shape::array) return !hints_at_owner(c);
-    if (c.shape == Shape::time)
-        return c.hints({"updated", "modified"}) && !c.has_future && !c.has_marker && !c.indexed;
-    if (sql::is_sequence(c) || (c.unique && !c.nullable)) return true;
-    // A queue or a state repeats, and an owner is missing from waiting jobs.
-    constexpr std::size_t min_rows = 5;
-    return is_free_text(c) && c.allowed.empty() && !c.initial && !c.indexed && !hints_at_owner(c) &&
-           c.cells.size() >= min_rows && c.values.size() == c.cells.size() &&
-           !c.values.contains("");
+// Whether the column shares the question about plain data, instead of getting one of its own.
+bool looks_like_data(Evidence c) {
+    if (c.in_predicate || c.shape == Shape::time || !c.allowed.empty()) return false;
+    if (c.hints({"lock", "worker", "owner", "claim", "reserv", "lease", "queue"})) return false;
+    if (c.shape == Shape::integer)
+        return c.initial != "0" && !c.hints({"prio", "attempt", "tries", "retr", "delay"});
+    if (c.shape == Shape::label && c.is_named(
+                                       {"channel", "type", "class", "task", "handler", "error",
+                                        "errormessage", "partitionkey"}))
+        return false;
+    return c.shape != Shape::flag && !c.is_named({"headers"});
 }
 
 class RoleInference {
@@ -170,9 +178,13 @@ private:
 
     void settle_status() {
         const auto found = candidates(looks_like_status);
+        may_have_status_ = !found.empty();
         for (const auto* column : found) {
             auto [setting, doubt] = infer_status(*column, survey_.wider_sample(*column));
             std::erase(open_, column);
+            if (setting.value.contains("dead") && !candidates(may_time_retries).empty())
+                doubt +=
+                    " If failed jobs are retried later, list their value as pending, not as dead.";
             if (found.size() == 1 && doubt.empty()) {
                 status_ = column;
                 proposal_.settings.push_back(std::move(setting));
@@ -184,42 +196,44 @@ private:
                 fmt::format(
                     "{} {} Rows with other values never run. Without a status or processed_at, every row runs and is then DELETED.",
                     column->summary(), doubt));
-            offer(std::move(setting), true);
+            offer(std::move(setting));
         }
     }
 
     void settle_times() {
+        const auto retry_times = candidates(may_time_retries);
         // NULL may mean "at once" or "never", so the column must always be set.
-        settle("due_at", [](Evidence c) {
+        settle("due_at", [&](Evidence c) {
             return is_plain_time(c) && c.nulls == 0 && (!c.nullable || c.has_future) &&
+                   (retry_times.empty() || retry_times == Columns{&c}) &&
                    c.is_named(
-                       {"dueat", "runat", "runafter", "availableat", "scheduledat", "retryafter",
-                        "nextattemptat", "notbefore"});
+                       {"dueat", "runat", "runafter", "availableat", "retryafter", "nextattemptat",
+                        "notbefore"});
         });
         created_ = settle("created_at", [](Evidence c) {
             return is_plain_time(c) && !c.has_future && c.nulls == 0 &&
-                   (c.hints({"created"}) ||
-                    (!c.starts_null() && c.hints({"inserted", "enqueued", "pushed", "occurred"})));
+                   (c.is_named({"created", "createdat", "createdon"}) ||
+                    (!c.starts_null() &&
+                     c.is_named(
+                         {"insertedat", "enqueuedat", "pushedat", "occurredat", "occurredon"})));
         });
         settle("locked_until", [](Evidence c) {
-            return is_plain_time(c) && c.starts_null() && c.hints({"lock", "lease"}) &&
-                   c.hints({"until", "expir"});
+            return is_plain_time(c) && c.starts_null() &&
+                   c.is_named(
+                       {"lockeduntil", "leaseduntil", "leaseuntil", "lockexpiresat",
+                        "leaseexpiresat"});
         });
         settle("started_at", [&](Evidence c) {
             return is_past_event(c) && has_status("running") && c.is_named({"startedat"});
         });
-        if (!proposal_.questions.empty())
-            return; // the meaning of an end time depends on the status
-        const auto is_end = [&](Evidence c) {
-            return is_past_event(c) && !is_set_when(c, "pending") &&
-                   (c.nulls > 0 || c.cells.empty() || c.in_predicate || status_ != nullptr) &&
-                   c.is_named(
-                       {"processedat", "completedat", "finishedat", "doneat", "publishedat",
-                        "sentat"});
-        };
-        settle("finished_at", [&](Evidence c) { return is_end(c) && is_set_when(c, "dead"); });
-        settle("processed_at", [&](Evidence c) {
-            return is_end(c) && !(has_status("dead") && (c.in_check || c.hints({"finish"})));
+        // Beside a status, an end time would hide a job that is reset to pending and keeps the time.
+        if (may_have_status_) return;
+        settle("processed_at", [](Evidence c) {
+            if (!is_past_event(c)) return false;
+            // These may date the job's subject, unless a partial index selects rows by them.
+            if (c.is_named({"publishedat", "sentat"})) return c.in_predicate;
+            return (c.nulls > 0 || c.cells.empty() || c.in_predicate) &&
+                   c.is_named({"processedat", "completedat", "finishedat", "doneat"});
         });
     }
 
@@ -231,14 +245,14 @@ private:
                 return c.shape == Shape::integer && c.descends && c.is_named({"priority"});
             },
             [](Evidence c) { return role_for("priority", c).with("largest_first", true); });
-        // Without a dead status, a high count may be all that marks a job as dead.
+        // Without a dead status, a high count may be all that marks a job as dead. A number that
+        // does not start at 0 may be a limit.
         settle(
             "attempt",
             [&](Evidence c) {
                 const auto first =
                     c.initial.value_or(c.values == std::set<std::string>{"0"} ? "0" : "");
-                return c.shape == Shape::integer && (first == "0" || first == "1") &&
-                       !c.in_predicate &&
+                return c.shape == Shape::integer && first == "0" && !c.in_predicate &&
                        (has_status("dead") || c.values.size() == c.values.count(first)) &&
                        c.is_named({"attempt", "attempts", "attemptcount", "tries", "retrycount"});
             },
@@ -261,9 +275,6 @@ private:
         settle("kind", [](Evidence c) {
             return c.shape == Shape::label &&
                    c.is_named({"kind", "jobclass", "jobtype", "classname", "taskname", "tasktype"});
-        });
-        settle("headers", [](Evidence c) {
-            return can_hold_payload(c) && !sql::holds_bytes(c) && c.is_named({"headers"});
         });
         // Unless another column says so, an owner may be what holds a job, and an error what ends it.
         settle("locked_by", [&](Evidence c) {
@@ -297,31 +308,26 @@ private:
     }
 
     void settle_payload() {
-        const auto is_usual = [](Evidence c) {
-            return c.is_named({"payload", "body", "message", "args", "arguments", "data", "job"});
-        };
-        const auto rivals = candidates([&](Evidence c) {
-            return c.shape == Shape::document ||
-                   (can_hold_payload(c) && (is_usual(c) || c.hints({"args", "param"})));
+        const auto rivals = candidates([](Evidence c) {
+            if (!can_hold_payload(c) || c.is_named({"headers"})) return false;
+            return c.shape == Shape::document || c.hints({"payload", "args", "param"}) ||
+                   c.is_named({"body", "message", "arguments", "data", "job"});
         });
+        // Any other name may stand for a part of the job, such as the body of an email.
         settle("payload", [&](Evidence c) {
-            if (!can_hold_payload(c) || !is_usual(c)) return false;
-            const bool others_filled = std::ranges::any_of(
-                rivals, [&](const auto* other) { return other != &c && has_content(*other); });
-            if (c.is_named({"payload"})) return has_content(c) || !others_filled;
-            return has_content(c) ? !others_filled && c.nulls == 0
-                                  : rivals.size() == 1 && c.cells.empty();
+            return can_hold_payload(c) && c.is_named({"payload"}) &&
+                   (has_content(c) || std::ranges::none_of(rivals, [](const auto* other) {
+                        return has_content(*other);
+                    }));
         });
         if (settled("payload") != nullptr || rivals.empty()) return;
         std::string evidence;
-        for (const auto* c : rivals) evidence += c->summary() + " ";
+        for (const auto* c : rivals) evidence += c->summary() + "\n";
         ask("payload", "Which column do handlers receive?",
             evidence + "Without one, a command receives the whole row as JSON.");
         for (const auto* c : rivals) {
-            offer(
-                role_for("payload", *c), (has_content(*c) || c->cells.empty()) &&
-                                             (is_usual(*c) || c->hints({"args", "param"})));
-            if (c->shape == Shape::label) std::erase(open_, c);
+            offer(role_for("payload", *c));
+            if (looks_like_data(*c)) std::erase(open_, c);
         }
     }
 
@@ -341,31 +347,20 @@ private:
         ask(c.name, fmt::format(fmt::runtime(text), c.name), c.summary() + " " + advice);
     }
 
-    // Adds an answer to the last question, unless its role is taken. The likely answers of all
-    // questions fit together.
-    void offer(Setting answer, bool likely = false) {
-        if (settled(answer.key) != nullptr) return;
-        auto& question = proposal_.questions.back();
-        likely =
-            likely && !question.first_is_likely && (answer.key == "where" || !expects(answer.key));
-        question.answers.insert(
-            likely ? question.answers.begin() : question.answers.end(), std::move(answer));
-        question.first_is_likely |= likely;
-    }
-    [[nodiscard]] bool expects(std::string_view key) const {
-        return find_role(likely_settings(proposal_), key) != nullptr;
+    // Adds an answer to the last question, unless its role is taken.
+    void offer(Setting answer) {
+        if (settled(answer.key) == nullptr)
+            proposal_.questions.back().answers.push_back(std::move(answer));
     }
     [[nodiscard]] sql::FilterTemplates filters(Evidence c) const {
         return {survey_.kind(), c.name};
     }
 
     void ask_about_other_columns() {
-        std::vector<std::string> data;
-        // Times come first, because the likely role of an owner depends on the lease.
-        std::ranges::stable_sort(open_, {}, &ColumnEvidence::shape);
+        Columns data;
         for (const auto* c : open_) {
-            if (is_only_data(*c))
-                data.push_back(c->name);
+            if (is_bookkeeping(*c) || looks_like_data(*c))
+                data.push_back(c);
             else if (c->shape == Shape::time && !c->computed)
                 ask_about_time(*c);
             else if (c->shape == Shape::integer && !c->computed)
@@ -373,10 +368,25 @@ private:
             else
                 ask_about_value(*c);
         }
-        if (!data.empty())
-            proposal_.notes.push_back(fmt::format(
-                "Columns without a role: {}. Handlers see them with --row-json, and rowq push fills them with --column COLUMN=VALUE.",
-                fmt::join(data, ", ")));
+        if (!data.empty()) ask_about_data(data);
+    }
+
+    void ask_about_data(const Columns& data) {
+        std::vector<std::string> names;
+        std::string evidence;
+        for (const auto* c : data) {
+            names.push_back(c->name);
+            evidence += c->summary() + "\n";
+        }
+        const std::string usage =
+            "Handlers see such columns with --row-json, and rowq push fills them with --column COLUMN=VALUE.";
+        if (std::ranges::all_of(data, [](const auto* c) { return is_bookkeeping(*c); }))
+            proposal_.notes.push_back(
+                fmt::format("Columns without a role: {}. {}", fmt::join(names, ", "), usage));
+        else
+            ask("data", fmt::format("Are these columns plain data: {}?", fmt::join(names, ", ")),
+                evidence + usage +
+                    " If one decides whether a job may run or who runs it, add a where, or give it a role such as status, queue or kind.");
     }
 
     void ask_about_time(Evidence c) {
@@ -388,101 +398,62 @@ private:
                     : "rowq can only compare text in the form YYYY-MM-DD HH:MM:SS. ";
         if (c.has_marker)
             advice += "Some values are markers, which a role would take for real times. ";
+        const bool is_past = !c.has_future && !c.has_marker;
+        const bool may_end = c.starts_null() && is_past && !is_set_when(c, "pending");
+        if (may_end && may_have_status_)
+            advice +=
+                "As finished_at, processed_at or failed_at, it keeps a pending row from running, so whoever resets a job must clear it. ";
         if (c.starts_null())
             advice += "As locked_at, it needs the lease length of the table's other consumers.";
         ask_about(c, "Does the time in {} delay, hold or finish a job?", advice);
 
-        const bool past = !c.has_future && !c.has_marker;
+        offer(role_for("due_at", c));
         if (c.starts_null()) {
-            const bool with_status = expects("status");
-            const bool ends = past && c.hints({"finish", "final", "complet", "done", "processed"});
-            offer(role_for("locked_until", c), hints_at_owner(c) && c.hints({"until", "expir"}));
-            auto lease = role_for("locked_at", c).with("lease", nullptr);
-            if (!with_status && expects("processed_at")) lease = lease.with("keep_after_ack", true);
-            offer(lease, hints_at_owner(c));
-            offer(
-                role_for("started_at", c),
-                past && with_status && c.hints({"started", "attempted"}));
-            if (with_status) offer(role_for("finished_at", c), ends && c.hints({"fin"}));
-            offer(role_for("processed_at", c), ends);
-            offer(
-                role_for("failed_at", c),
-                past && !c.hints({"last"}) && c.hints({"fail", "dead", "discard", "expired"}));
-            offer(
-                {"where", filters(c).is_null()},
-                past && !with_status && c.hints({"cancel", "delet"}));
+            offer(role_for("locked_until", c));
+            const auto lease = role_for("locked_at", c).with("lease", nullptr);
+            offer(settled("processed_at") != nullptr ? lease.with("keep_after_ack", true) : lease);
+            if (is_past) offer(role_for("started_at", c));
         }
-        const bool delays = !c.hints({"expir", "until", "last", "creat"}) &&
-                            (c.has_future || (c.indexed && !c.nullable) ||
-                             c.hints({"run", "sched", "avail", "after"}));
-        offer(role_for("due_at", c), delays && !c.has_marker);
-        if (past && c.nulls == 0) offer(role_for("created_at", c), c.hints({"creat"}));
-        if (!c.has_marker || is_integer(c)) return;
-        offer({"where", filters(c).is_past_or_marker()});
-        offer({"where", filters(c).is_not_marker()});
+        if (may_end) {
+            if (may_have_status_) offer(role_for("finished_at", c));
+            offer(role_for("processed_at", c));
+            offer(role_for("failed_at", c));
+        }
+        if (is_past && c.nulls == 0) offer(role_for("created_at", c));
+        if (c.has_marker && !is_integer(c) && !c.nullable)
+            offer({"where", filters(c).is_past_or_marker()});
     }
 
     void ask_about_integer(Evidence c) {
-        if (c.hints({"prio"}) && settled("priority") == nullptr) {
-            ask_about(c, "Do smaller or larger values of {} run first?");
-            offer(role_for("priority", c), c.indexed && !c.descends);
-            offer(role_for("priority", c).with("largest_first", true), c.descends);
-            return;
-        }
-        const bool is_limit = c.hints({"max", "limit", "left", "remain"});
-        const bool counts = c.hints({"attempt", "tries", "retr", "error", "fail"});
         ask_about(
-            c, "Does the number in {} count attempts, or decide whether a job may run?",
-            counts && is_limit
-                ? "A where on a limit leaves exhausted jobs pending, unless max_attempts is no higher."
-            : counts ? "A count alone keeps no job from running: if it should, add a where."
-                     : "");
-        offer(attempt_role(c), counts && !is_limit);
+            c, "Does the number in {} count attempts, order jobs, or hold a job back?",
+            "Neither a count nor a limit in the row keeps a job from running: max_attempts does. Smaller priorities run first, unless largest_first is set.");
+        offer(attempt_role(c));
         offer(role_for("priority", c));
-        const auto likely = likely_settings(proposal_);
-        if (const auto* attempt = find_role(likely, "attempt");
-            attempt != nullptr && is_limit &&
-            !(expects("status") && (expects("locked_at") || expects("locked_until"))))
-            offer(
-                {"where", filters(c).exceeds(attempt->column())},
-                c.hints({"attempt"}) && c.hints({"max", "limit"}));
-        if (created_ != nullptr && created_->format == "epoch_seconds" && !counts)
-            offer({"where", filters(c).has_elapsed_since(created_->name)}, c.hints({"delay"}));
-        offer_owner(c);
+        offer(role_for("priority", c).with("largest_first", true));
+        if (c.starts_null()) offer(role_for("locked_by", c));
+        if (created_ != nullptr && created_->format == "epoch_seconds" && !c.nullable &&
+            c.is_named({"delay"}))
+            offer({"where", filters(c).has_elapsed_since(created_->name)});
     }
 
     void ask_about_value(Evidence c) {
-        ask_about(
-            c, "Does the value of {} decide whether a job may run, or who runs it?",
-            c.shape == Shape::other ? "If it does, add a where: no such role takes this type."
-                                    : "");
-        if (c.shape == Shape::flag) {
-            offer({"where", filters(c).equals(false)});
-            offer({"where", filters(c).equals(true)});
-            if (!c.computed) offer(infer_status(c).setting);
-        } else if (c.shape == Shape::label && !c.computed) {
-            if (is_text(c)) offer(role_for("queue", c), c.hints({"queue", "channel"}));
-            offer(
-                role_for("kind", c),
-                !c.nullable && c.hints({"class", "task", "type", "worker", "method"}));
-            if (is_text(c) && (c.nullable || c.values.contains("")))
-                offer(error_role(c), c.hints({"error"}));
-            if (c.hints({"key", "aggregate", "partition"})) offer(role_for("partition_key", c));
-            if (is_text(c) && !expects("payload")) offer(role_for("payload", c));
-            if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
-            if (c.values.size() < c.cells.size() - c.nulls)
-                offer({"where", filters(c).equals(c.initial.value_or(*c.values.begin()))});
+        if (c.is_named({"headers"}) && can_hold_payload(c) && !sql::holds_bytes(c)) {
+            ask_about(
+                c, "Does {} hold the job's own headers?",
+                "rowq adds headers of its own to the jobs that it pushes, such as the trace context. The headers of an email or a request are plain data.");
+            return offer(role_for("headers", c));
         }
-        offer_owner(c);
-    }
-
-    void offer_owner(Evidence c) {
-        if (!c.starts_null()) return;
-        const bool leased = expects("locked_at");
-        if (!c.computed && (is_text(c) || is_integer(c)))
-            offer(role_for("locked_by", c), hints_at_owner(c) && leased);
-        offer(
-            {"where", filters(c).is_null()}, (hints_at_owner(c) && !leased) || c.hints({"queue"}));
+        ask_about(c, "Does the value of {} decide whether a job may run, or who runs it?");
+        if (c.computed) return;
+        if (c.shape == Shape::flag) offer(infer_status(c).setting);
+        if (c.shape != Shape::label) return;
+        if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
+        offer(role_for("kind", c));
+        if (!is_text(c)) return;
+        for (const char* role : {"queue", "partition_key", "payload"}) offer(role_for(role, c));
+        if (c.nullable || c.values.contains("")) offer(error_role(c));
+        if (c.starts_null()) offer(role_for("locked_by", c));
     }
 
     void ask_about_time_zone() {
@@ -509,9 +480,8 @@ private:
         // A table that schedules or retries its rows, and cannot mark them as done, must delete them.
         const bool holds_work = settled("due_at") != nullptr || settled("attempt") != nullptr ||
                                 settled("locked_until") != nullptr;
-        if (!expects("status") && settled("processed_at") == nullptr &&
-            !(holds_work && proposal_.questions.empty() &&
-              candidates(&ColumnEvidence::starts_null).empty()))
+        if (!may_have_status_ && settled("processed_at") == nullptr &&
+            !(holds_work && proposal_.questions.empty()))
             ask("ack", "May rowq run every row as a job, and DELETE it afterwards?",
                 "No column is known to mark finished jobs. If one does, describe it as status or processed_at.");
         if (status_ != nullptr && !has_status("running") && settled("locked_until") != nullptr)
@@ -530,6 +500,7 @@ private:
     Columns open_;                           // those that have neither a role nor a question yet
     const ColumnEvidence* status_ = nullptr; // if it is settled
     const ColumnEvidence* created_ = nullptr;
+    bool may_have_status_ = false; // a status is settled, or is the subject of a question
 };
 
 } // namespace

@@ -1,9 +1,10 @@
 // Turns the evidence about a table into settings and open questions.
 //
 // A column's type, nullability, default and values limit the roles that it can have. It gets one
-// of them only if its name has no second reading, no other column competes, and no row
-// contradicts it. Any other column is a question, unless the evidence shows that it is only data.
-// A name that nobody foresaw therefore costs a question, and never a job.
+// of them only if its whole name has no second reading, no other column competes, and no row
+// contradicts it. Any other column is a question, whose answers are possibilities and never
+// recommendations. A part of a name may cause a question, but never a setting. A name that nobody
+// foresaw therefore costs a question, and never a job.
 #pragma once
 
 #include "adopt/proposal.hpp"

@@ -95,7 +95,7 @@ bool looks_like_status(const ColumnEvidence& column) {
     const auto values = shown_values(column);
     const auto known = std::ranges::count_if(
         values, [](const auto& value) { return meaning_of(value) != Meaning::unknown; });
-    return column.hints({"status", "state"}) ||
+    return column.hints({"status"}) || sql::lower(column.name).ends_with("state") ||
            (known > 1 && 2 * known > std::ssize(values) && !column.is_named({"payload", "queue"}));
 }
 

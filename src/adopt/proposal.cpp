@@ -3,6 +3,7 @@
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
@@ -118,14 +119,12 @@ struct OutputForm {
         text +=
             "\n" +
             paragraph(
-                "This description cannot be used until the questions below are answered. For each, uncomment the answer that applies, if any, replace any ? in it, and delete the question's line. rowq ignores a column that gets no answer. Join several where conditions with AND.");
+                "This description cannot be used until the questions below are answered. For each, uncomment the answer that applies, if any, replace any ? in it, and delete the question's line. The answers are possibilities, not recommendations. rowq ignores a column that gets no answer. If a column must keep some rows from running, add a where with an SQL condition.");
         for (const auto& open : proposal.questions) {
-            text += "\n\n" + question(open) + paragraph(open.evidence);
-            for (const auto& answer : open.answers) {
-                text += comment(setting(answer));
-                if (open.first_is_likely && &answer == &open.answers.front())
-                    text += fmt::format(" {} likely", comment_mark);
-            }
+            text += "\n\n" + question(open);
+            std::istringstream evidence(open.evidence);
+            for (std::string line; std::getline(evidence, line);) text += paragraph(line);
+            for (const auto& answer : open.answers) text += comment(setting(answer));
         }
         return text;
     }
@@ -136,7 +135,7 @@ struct OutputForm {
             text +=
                 "\n" +
                 paragraph(
-                    "The rest assumes the likely answers, and ignores the other questions. To see the effect of your own answers, use rowq work --dry-run.");
+                    "To see the effect of your answers and the indexes that they need, use rowq work --dry-run.");
         for (const auto& note : proposal.notes) text += "\n" + paragraph(note);
         if (!proposal.preview) return text;
         text += "\n";
@@ -169,21 +168,6 @@ const Setting* find_role(const std::vector<Setting>& settings, std::string_view 
     const auto found =
         std::ranges::find(settings, role(key), [&](const Setting& each) { return role(each.key); });
     return found == settings.end() ? nullptr : &*found;
-}
-
-std::vector<Setting> likely_settings(const Proposal& proposal) {
-    auto settings = proposal.settings;
-    std::vector<std::string> conditions;
-    for (const auto& question : proposal.questions) {
-        if (!question.first_is_likely) continue;
-        if (const auto& answer = question.answers.front(); answer.key == "where")
-            conditions.push_back(answer.value);
-        else
-            settings.push_back(answer);
-    }
-    if (!conditions.empty())
-        settings.push_back({"where", fmt::to_string(fmt::join(conditions, " AND "))});
-    return settings;
 }
 
 std::string toml_line(const Setting& setting) {

@@ -27,7 +27,6 @@ struct Setting {
 struct Question {
     std::string subject, text, evidence;
     std::vector<Setting> answers = {};
-    bool first_is_likely = false;
 };
 
 struct Proposal {
@@ -41,9 +40,6 @@ struct Proposal {
 
 // Finds the setting with this key or with its alternative, such as locked_until for locked_at.
 [[nodiscard]] const Setting* find_role(const std::vector<Setting>& settings, std::string_view key);
-
-// The settings together with the likely answers.
-[[nodiscard]] std::vector<Setting> likely_settings(const Proposal& proposal);
 
 [[nodiscard]] std::string toml_line(const Setting& setting);
 

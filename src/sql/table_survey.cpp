@@ -166,18 +166,6 @@ Statement select_referring_tables(db::Kind kind, const TableSpec& table) {
         relation + " AND constraint_schema = " + schema};
 }
 
-std::string FilterTemplates::is_null() const {
-    return dialect_for(kind).quote(column) + " IS NULL";
-}
-
-std::string FilterTemplates::equals(const Value& value) const {
-    return dialect_for(kind).quote(column) + " = " + constant(value);
-}
-
-std::string FilterTemplates::exceeds(std::string_view other) const {
-    return dialect_for(kind).quote(other) + " < " + dialect_for(kind).quote(column);
-}
-
 std::string FilterTemplates::has_elapsed_since(std::string_view start) const {
     const char* now = kind == db::Kind::postgres ? "extract(epoch FROM now())"
                       : kind == db::Kind::sqlite ? "strftime('%s') + 0"
@@ -188,11 +176,6 @@ std::string FilterTemplates::has_elapsed_since(std::string_view start) const {
 std::string FilterTemplates::is_past_or_marker() const {
     const std::string name = dialect_for(kind).quote(column);
     return "(" + name + " <= CURRENT_TIMESTAMP OR " + name + " >= " + first_marker_date + ")";
-}
-
-std::string FilterTemplates::is_not_marker() const {
-    return "(" + is_null() + " OR " + dialect_for(kind).quote(column) + " < " + first_marker_date +
-           ")";
 }
 
 std::string check_clauses(const std::string& definitions) {

@@ -40,14 +40,10 @@ struct FilterTemplates {
     db::Kind kind;
     std::string column;
 
-    [[nodiscard]] std::string is_null() const;
-    [[nodiscard]] std::string equals(const Value& value) const;
-    [[nodiscard]] std::string exceeds(std::string_view other) const;
     // The column's seconds have passed since `start`, a column of epoch seconds.
     [[nodiscard]] std::string has_elapsed_since(std::string_view start) const;
     // For a timestamp column in which a date in the far future is a marker.
     [[nodiscard]] std::string is_past_or_marker() const;
-    [[nodiscard]] std::string is_not_marker() const;
 };
 
 // Leaves only the conditions of the CHECK constraints. SQLite reports the whole table.

@@ -91,7 +91,7 @@ ROWQ_CASES(Adopt, cases_of(ClaimStrategy::lease));
 
 TEST_P(Adopt, plain_table_needs_no_answers) {
     sql("CREATE TABLE t (id {key}, status varchar(10) NOT NULL DEFAULT 'new' CHECK (status IN ('new', 'running', 'done', 'failed')),"
-        " payload text, run_at {time} NOT NULL, attempts int DEFAULT 0, started_at {time}, completed_at {time} default null, updated_at {time}, error text CHECK (length(error) < 10))");
+        " payload text, run_at {time} NOT NULL, attempts int DEFAULT 0, started_at {time} default null, updated_at {time}, error text CHECK (length(error) < 10))");
     EXPECT_EQ(questions(), Subjects{});
     sql("INSERT INTO t (status, payload, run_at) VALUES ('new', '1', {past}), ('new', '2', {future}), ('running', '3', {past}), ('done', '4', {past}), ('failed', '5', {past}), ('new', '0', {past})");
     EXPECT_EQ(questions(), Subjects{});
@@ -99,7 +99,7 @@ TEST_P(Adopt, plain_table_needs_no_answers) {
     EXPECT_EQ(preview.at("now").at("count"), 2);
     EXPECT_EQ(preview.at("later").at("samples").at(0).at("payload"), "2");
     EXPECT_EQ(preview.at("never").at("count"), 3);
-    expect_part(preview.at("ack"), "{now}");
+    expect_part(preview.at("ack"), "{claimed_at}");
     expect_part(preview.at("dead"), "'failed'");
     EXPECT_EQ(ids("status = 'new' AND started_at IS NULL AND attempts = 0"), "126");
     EXPECT_EQ(work_with({}), "10");
@@ -115,8 +115,35 @@ TEST_P(Adopt, asks_about_every_column_that_could_hold_a_job_back) {
     sql("CREATE TABLE t (id {key}, payload text, processed_at {time}, a {time}, b bigint, c boolean, d varchar(9), e varchar(9) NOT NULL, f real, next_attempt_at {time}, priority int);"
         "CREATE TABLE holds (job bigint, FOREIGN KEY (job) REFERENCES t (id))");
     EXPECT_EQ(
-        questions(),
-        (Subjects{"a", "b", "c", "d", "e", "f", "next_attempt_at", "priority", "references"}));
+        questions(), (Subjects{"a", "c", "data", "next_attempt_at", "priority", "references"}));
+    expect_part(toml_, "plain data: b, d, e, f?");
+}
+
+TEST_P(Adopt, hides_no_job_that_is_reset_to_pending) {
+    sql("CREATE TABLE t (id {key}, status varchar(10) NOT NULL DEFAULT 'pending', payload text, worker_id varchar(20), completed_at {time});"
+        "INSERT INTO t VALUES (1, 'pending', '1', NULL, NULL), (2, 'pending', '2', 'w1', NULL), (3, 'done', '3', 'w1', {past}), (4, 'running', '4', 'w2', NULL)");
+    EXPECT_EQ(questions(), (Subjects{"completed_at", "worker_id"}));
+    EXPECT_EQ(toml_.find("where = "), std::string::npos) << toml_;
+    sql("UPDATE t SET status = 'pending' WHERE id = 3");
+    EXPECT_EQ(work_with({{"worker_id", "locked_by"}}), "123");
+}
+
+TEST_P(Adopt, gives_no_role_that_a_name_only_suggests) {
+    for (const std::string columns :
+         {"blocked_until {time}, release_expires_on date", "account_created_at {time} NOT NULL",
+          "recipient text, subject text, body text", "url text, headers text",
+          "tries int NOT NULL DEFAULT 1, retry_after int NOT NULL",
+          "run_at {time} NOT NULL, next_retry_at {time}",
+          "scheduled_at {time} NOT NULL, remind_at {time} NOT NULL",
+          "sender text, sent_at {time}, handled_at {time}",
+          "status varchar(9) CHECK (status IN ('new', 'done', 'failed')), next_retry_at {time}",
+          "owner_id bigint, content_type varchar(20) NOT NULL, channel varchar(20)",
+          "pickup_at {time}, deadline {time}, failed_rows int"}) {
+        sql("DROP TABLE IF EXISTS t;CREATE TABLE t (id {key}, " + columns + ")");
+        EXPECT_FALSE(questions().empty());
+        EXPECT_TRUE(toml_.starts_with("[[table]]\nname = \"t\"\nid = \"id\"\n\n")) << toml_;
+        EXPECT_EQ(toml_.find("likely"), std::string::npos) << toml_;
+    }
 }
 
 TEST_P(Adopt, takes_the_unit_of_a_time_from_its_values) {
@@ -143,7 +170,7 @@ TEST_P(Adopt, invents_no_status_and_workers_warn_of_wrong_ones) {
 TEST_P(Adopt, contents_stay_inside_comments) {
     sql("CREATE TABLE t (id {key}, payload text, note text);"
         "INSERT INTO t (payload, note) VALUES ('x\n[evil]\\\\', 'a\r\n[evil]\x7f\x1b'), ('y', 'a\r\n[evil]\x7f\x1b')");
-    EXPECT_EQ(questions(), (Subjects{"ack", "note"}));
+    EXPECT_EQ(questions(), (Subjects{"ack", "data"}));
     EXPECT_EQ(toml_.find("\n[evil]"), std::string::npos);
     EXPECT_EQ(proposal_.at("cpp").get<std::string>().find("\\\n"), std::string::npos);
 }
@@ -180,8 +207,18 @@ TEST_P(Adopt, yii2_queue) {
     sql("UPDATE t SET delay = 3600 WHERE id = 2;UPDATE t SET reserved_at = pushed_at, attempt = 1 WHERE id IN (3, 4);"
         "UPDATE t SET done_at = pushed_at WHERE id = 4;UPDATE t SET channel = 'other' WHERE id = 5;UPDATE t SET priority = 1 WHERE id = 6");
     EXPECT_EQ(
-        questions(), (Subjects{"attempt", "channel", "delay", "priority", "reserved_at", "ttr"}));
-    EXPECT_EQ(work_with({}, "--queue queue"), "61");
+        questions(),
+        (Subjects{"attempt", "channel", "data", "delay", "payload", "priority", "reserved_at"}));
+    EXPECT_EQ(
+        work_with(
+            {{"attempt", "attempt"},
+             {"channel", "queue"},
+             {"delay", "where"},
+             {"payload", "payload"},
+             {"priority", "priority"},
+             {"reserved_at", "locked_at"}},
+            "--queue queue"),
+        "61");
     EXPECT_EQ(ids("done_at IS NOT NULL AND reserved_at IS NOT NULL AND attempt = 1"), "146");
     EXPECT_EQ(ids("reserved_at IS NULL"), "25");
 }
@@ -192,7 +229,7 @@ TEST_P(Adopt, laravel_with_jobs) {
         " (3, 'other', '3', 0, NULL, 1600000000, 1600000000), (4, 'default', '4', 1, 1600000000, 1600000000, 1600000000), (5, 'default', '5', 1, " +
         std::to_string(std::time(nullptr)) + ", 1600000000, 1600000000)");
     EXPECT_EQ(questions(), (Subjects{"ack", "attempts", "reserved_at"}));
-    EXPECT_EQ(work_with({}), "14");
+    EXPECT_EQ(work_with({{"attempts", "attempt"}, {"reserved_at", "locked_at"}}), "14");
     EXPECT_EQ(ids(), "235");
 }
 
@@ -204,9 +241,9 @@ ROWQ_CASES(AdoptOnPostgres, cases_where([](const Case& c) {
 TEST_P(AdoptOnPostgres, asks_about_tables_that_only_look_plain) {
     const std::string status = "status text CHECK (status IN ('new', 'done', 'failed')), ";
     for (const auto& [columns, subject] : std::vector<std::pair<std::string, std::string>>{
-             {"run_at {time} NOT NULL, result jsonb", "ack"},
+             {status + "depends_on bigint[]", "data"},
              {status + "locked_until {time}", "running"},
-             {status + "next_attempt_at {time} DEFAULT now()", "next_attempt_at"},
+             {status + "run_at {time} DEFAULT now()", "run_at"},
              {"run_at timestamp NOT NULL DEFAULT (now() AT TIME ZONE 'EST')", "time_zone"}}) {
         sql("DROP TABLE IF EXISTS t;CREATE TABLE t (id {key}, payload text, " + columns + ")");
         EXPECT_EQ(questions(), Subjects{subject});
@@ -217,8 +254,9 @@ TEST_P(AdoptOnPostgres, pgmq) {
     id_ = "msg_id";
     sql("CREATE TABLE t (msg_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, read_ct int NOT NULL DEFAULT 0, enqueued_at {time} NOT NULL DEFAULT now(), last_read_at {time}, vt {time} NOT NULL, message jsonb, headers jsonb);"
         "CREATE INDEX ON t (vt);INSERT INTO t (message, vt, read_ct, last_read_at) VALUES ('1', {past}, 0, NULL), ('2', {future}, 0, NULL), ('3', now() + '10 min', 1, now()), ('4', {past}, 1, {past})");
-    EXPECT_EQ(questions(), (Subjects{"ack", "last_read_at", "read_ct", "vt"}));
-    EXPECT_EQ(work_with({{"read_ct", "attempt = { column = 'read_ct', from = 0 }"}}), "14");
+    EXPECT_EQ(
+        questions(), (Subjects{"ack", "headers", "last_read_at", "payload", "read_ct", "vt"}));
+    EXPECT_EQ(work_with({{"read_ct", "attempt"}, {"payload", "payload"}, {"vt", "due_at"}}), "14");
     EXPECT_EQ(ids(), "23");
 }
 
@@ -231,10 +269,11 @@ TEST_P(AdoptOnPostgres, graphile_worker) {
         "ALTER TABLE t ENABLE ROW LEVEL SECURITY;INSERT INTO t (task_id, payload) SELECT 1, to_json(n) FROM generate_series(1, 5) n;"
         "UPDATE t SET run_at = {future} WHERE id = 2;UPDATE t SET locked_at = now(), locked_by = 'w', attempts = 1 WHERE id = 3;UPDATE t SET attempts = 25 WHERE id = 4;UPDATE t SET job_queue_id = 1 WHERE id = 5");
     EXPECT_TRUE(questions().contains("max_attempts"));
-    EXPECT_EQ(proposal_.at("preview").at("now").at("count"), 1);
+    EXPECT_TRUE(proposal_.at("preview").is_null());
     EXPECT_EQ(
         work_with(
-            {{"job_queue_id", ""},
+            {{"locked_at", "locked_at"},
+             {"locked_by", "locked_by"},
              {"max_attempts", "where = 'attempts < max_attempts AND job_queue_id IS NULL'"}}),
         "1");
     EXPECT_EQ(ids(), "2345");
@@ -252,7 +291,10 @@ TEST_P(AdoptOnPostgres, que) {
     sql("INSERT INTO t (job_class, job_schema_version, args) SELECT 'Mail', 2, jsonb_build_array(n % 6) FROM generate_series(1, 6) n;"
         "UPDATE t SET run_at = {future} WHERE id = 2;UPDATE t SET finished_at = now() WHERE id = 3;UPDATE t SET expired_at = now(), error_count = 16 WHERE id = 4;UPDATE t SET queue = 'other' WHERE id = 5");
     EXPECT_TRUE(questions().contains("expired_at"));
-    EXPECT_EQ(work_with({}), "10");
+    EXPECT_EQ(
+        work_with(
+            {{"payload", "payload"}, {"expired_at", "failed_at"}, {"error_count", "attempt"}}),
+        "10");
     EXPECT_EQ(ids("finished_at IS NOT NULL"), "13");
     EXPECT_EQ(
         ids("expired_at IS NOT NULL AND length(last_error_message) BETWEEN 400 AND 500"), "6");
@@ -271,7 +313,9 @@ TEST_P(AdoptOnPostgres, django_tasks) {
     const std::string filter =
         R"~(where = "(\"run_after\" <= CURRENT_TIMESTAMP OR \"run_after\" >= '2900-01-01')")~";
     expect_part(toml_, filter);
-    EXPECT_EQ(work_with({{"run_after", filter}}), "210");
+    EXPECT_EQ(
+        work_with({{"run_after", filter}, {"payload", "payload"}, {"finished_at", "finished_at"}}),
+        "210");
     EXPECT_EQ(ids("status = 'SUCCESSFUL' AND started_at <= finished_at"), "12");
     EXPECT_EQ(ids("status = 'FAILED' AND finished_at IS NOT NULL"), "06");
 }
@@ -285,8 +329,18 @@ TEST_P(AdoptOnPostgres, river) {
         "INSERT INTO t (kind, state, args, finalized_at) SELECT 'mail', v, to_jsonb(n), CASE WHEN n IN (2, 3, 4) THEN now() END FROM unnest(enum_range(NULL::s)) WITH ORDINALITY AS u(v, n);"
         "UPDATE t SET scheduled_at = {future} WHERE id = 8;UPDATE t SET attempt = 1, attempted_at = now() WHERE id IN (6, 7);INSERT INTO t (kind, args, queue) VALUES ('mail', '0', 'default'), ('mail', '9', 'other')");
     EXPECT_TRUE(questions().contains("state"));
-    for (const auto& index : proposal_.at("indexes")) sql(index);
-    EXPECT_EQ(work_with({}), "160");
+    const Answers answers{
+        {"state", "status"},
+        {"scheduled_at", "due_at"},
+        {"payload", "payload"},
+        {"attempt", "attempt"},
+        {"priority", "priority"},
+        {"attempted_at", "started_at"},
+        {"finalized_at", "finished_at"}};
+    folder.write("rowq.toml", answered(toml_, answers));
+    static_cast<void>(run(worker_ + "--dry-run 2>&1 | grep -o 'CREATE INDEX.*' > indexes"));
+    for (const auto& index : lines("indexes")) sql(index);
+    EXPECT_EQ(work_with(answers), "160");
     EXPECT_EQ(run("grep 'CREATE INDEX' log").out, "");
     EXPECT_EQ(ids("state = 'completed'"), "136");
     EXPECT_EQ(ids("state = 'discarded'"), "49");
@@ -308,7 +362,16 @@ TEST_P(AdoptOnPostgres, oban) {
         "UPDATE t SET completed_at = {past} WHERE id = 6;UPDATE t SET discarded_at = {past} WHERE id = 7;UPDATE t SET cancelled_at = {past} WHERE id = 8;"
         "INSERT INTO t (worker, args, queue) VALUES ('Mail', '0', 'default'), ('Mail', '9', 'other')");
     EXPECT_TRUE(questions().contains("state"));
-    EXPECT_EQ(work_with({}), "150");
+    EXPECT_EQ(
+        work_with(
+            {{"state", "status"},
+             {"scheduled_at", "due_at"},
+             {"payload", "payload"},
+             {"attempt", "attempt"},
+             {"attempted_at", "started_at"},
+             {"completed_at", "processed_at"},
+             {"discarded_at", "failed_at"}}),
+        "150");
     EXPECT_EQ(ids("state = 'completed' AND attempted_at <= completed_at"), "156");
     EXPECT_EQ(
         ids("state = 'discarded' AND discarded_at IS NOT NULL AND completed_at IS NULL"), "79");

@@ -17,7 +17,7 @@ struct ExistingTable {
     std::string is_running = "1 = 1";
     std::string dead_rows;    // FROM and WHERE
     std::string is_done = {}; // empty: finished rows are deleted
-    Answers answers = {};     // where the likely ones do not apply
+    Answers answers = {};
 };
 
 class ExistingTables : public CliTest {
@@ -179,6 +179,7 @@ TEST_P(ExistingTables, laravel) {
          .is_running = "attempts = 1 AND reserved_at >= created_at",
          .dead_rows = "tasks WHERE queue = 'failed' AND attempts = 2",
          .answers = {
+             {"attempts", "attempt"},
              in_epoch_seconds("locked_at", "reserved_at"),
              in_epoch_seconds("due_at", "available_at"),
              in_epoch_seconds("created_at", "created_at")}});
@@ -196,7 +197,10 @@ TEST_P(ExistingTables, symfony_messenger) {
          .is_new = "queue_name = 'default' AND delivered_at IS NULL",
          .is_running = "delivered_at IS NOT NULL",
          .dead_rows = "tasks WHERE queue_name = 'failed' AND delivered_at IS NULL",
-         .answers = {{"delivered_at", "locked_at = 'delivered_at'"}}});
+         .answers = {
+             {"payload", "payload"},
+             {"headers", "headers"},
+             {"delivered_at", "locked_at = 'delivered_at'"}}});
 }
 
 TEST_P(ExistingTables, delayed_job) {
@@ -211,7 +215,13 @@ TEST_P(ExistingTables, delayed_job) {
          .is_running = "locked_at IS NOT NULL AND locked_by IS NOT NULL",
          .dead_rows =
              "tasks WHERE failed_at IS NOT NULL AND attempts = 2 AND locked_by IS NULL AND last_error LIKE '%oops%'",
-         .answers = {{"handler", "payload = 'handler'"}, {"priority", "priority = 'priority'"}}});
+         .answers = {
+             {"handler", "payload"},
+             {"priority", "priority"},
+             {"run_at", "due_at"},
+             {"locked_at", "locked_at"},
+             {"locked_by", "locked_by"},
+             {"failed_at", "failed_at"}}});
 }
 
 TEST_P(ExistingTables, outbox_ordered_by_a_sequence) {
@@ -229,7 +239,7 @@ TEST_P(ExistingTables, adopt_reads_check_constraints) {
     const auto toml = adopt(
         serial("job_no") +
             "state varchar(9) NOT NULL CHECK (state IN ('NEW', 'SENT', 'HELD')), run_at_ms bigint, note text",
-        {in_epoch_seconds("due_at", "run_at_ms")});
+        {{"state", "status"}, in_epoch_seconds("due_at", "run_at_ms")});
     for (const char* part :
          {"id = \"job_no\"", R"({ column = "state", pending = "NEW", done = "SENT" })", "HELD"})
         EXPECT_NE(toml.find(part), std::string::npos) << part << '\n' << toml;

@@ -150,7 +150,7 @@ class Laravel(SharedTable):
 class Symfony(SharedTable):
     script, table = "symfony.php", "messenger_messages"
     payload, reserved, lease = "body", "delivered_at", 3600
-    roles = {}
+    roles = {"headers": "headers"}
     settings = '''where = "delivered_at IS NULL OR delivered_at < '9999-01-01'"'''
     attempt_after_takeover = 1
 

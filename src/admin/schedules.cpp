@@ -111,9 +111,9 @@ void detail::admin::explain_blocked_schedules(const Source& source, Explanation&
     const auto reading = open.store.find_by_last_job(rowq::to_string(*explanation.job->id));
     for (const auto& stored : reading.found) {
         const auto& info = stored.info;
-        if (info.schedule.overlap != Overlap::skip || info.paused() ||
-            !open.jobs().last_is_unfinished(info, reading.now, reading.now))
-            continue;
+        if (info.schedule.overlap != Overlap::skip || info.paused()) continue;
+        const auto [now, found] = open.store.find_to_change(info.schedule.name);
+        if (found.empty() || !cron::blocks_next_run(open.jobs(), found.front(), now, now)) continue;
         explanation.reasons.push_back(
             {"blocks_schedule",
              "The job's schedule skips its runs until the job has finished.",

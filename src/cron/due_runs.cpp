@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iomanip>
 #include <iterator>
 #include <sstream>
 #include <utility>
@@ -16,6 +17,7 @@ namespace {
 constexpr std::chrono::milliseconds run_step{1}; // runs are whole milliseconds
 constexpr std::size_t max_done_spans = 32;
 constexpr std::size_t max_owed_runs = 2'000;
+constexpr std::size_t max_former_traits = 8;
 
 std::size_t runs_to_keep(const Schedule& schedule) {
     return schedule.missed == MissedRuns::all ? static_cast<std::size_t>(schedule.max_missed) : 1;
@@ -75,7 +77,8 @@ Progress::Progress(
     if (!done_.empty()) done_.back().last = std::min(done_.back().last, cursor_ - run_step);
 }
 
-// The text is a list of integers. Times are milliseconds since 1970, and 0 stands for none.
+// The text is a list of integers. Times are milliseconds since 1970, and 0 stands for none. The
+// former traits follow, where older versions of rowq ignore them.
 std::string Progress::encode(std::int64_t revision, std::optional<Timestamp> next) const {
     auto text = fmt::format("{} {} {} {}", revision, passes_, done_.size(), owed_.size());
     const auto add = [&](Timestamp time) {
@@ -87,7 +90,10 @@ std::string Progress::encode(std::int64_t revision, std::optional<Timestamp> nex
         add(span.last);
     }
     for (const auto run : owed_) add(run);
-    return text;
+    std::ostringstream traits;
+    for (const auto& one : former_)
+        traits << ' ' << std::to_string(one.payload_hash) << ' ' << std::quoted(one.queue);
+    return text + traits.str();
 }
 
 bool Progress::decode(
@@ -112,7 +118,17 @@ bool Progress::decode(
         if (span.first <= std::exchange(end, span.last) || span.last < span.first) return false;
     }
     for (auto& run : owed_) run = time();
-    return !in.fail() && std::ranges::is_sorted(owed_);
+    if (in.fail() || !std::ranges::is_sorted(owed_)) return false;
+    for (JobTraits one; in >> one.payload_hash >> std::quoted(one.queue);) add_former_traits(one);
+    return true;
+}
+
+// The job was enqueued with the first traits, so those always stay. Later ones matter only if an
+// operator has moved the job along with its schedule.
+void Progress::add_former_traits(JobTraits traits) {
+    if (std::ranges::count(former_, traits) > 0) return;
+    if (former_.size() == max_former_traits) former_.erase(former_.begin() + 1);
+    former_.push_back(std::move(traits));
 }
 
 Timestamp Progress::next() const {

@@ -25,6 +25,15 @@ struct DueRuns {
     std::optional<Timestamp> skipped = {}; // the latest run, if a `skip` policy leaves it out
 };
 
+// The parts of a schedule's definition by which its job is told from a dead letter, and from another
+// job that has reused the id.
+struct JobTraits {
+    std::string queue;
+    std::uint64_t payload_hash = 0;
+
+    bool operator==(const JobTraits&) const = default;
+};
+
 // How far a schedule has come. Its next run alone cannot tell that: the clock may have been wrong
 // when it was chosen, and an edit or a pause replaces it while runs are still due. So this also
 // knows which runs have had their jobs, and which are still owed one.
@@ -56,6 +65,11 @@ public:
     // Call after it. Continues with the first run after `now`.
     void restart(const Timing& timing, Timestamp now);
 
+    // The traits that edits have replaced since the latest job was enqueued. The job may have any.
+    [[nodiscard]] const std::vector<JobTraits>& former_traits() const noexcept { return former_; }
+    void add_former_traits(JobTraits traits);
+    void clear_former_traits() noexcept { former_.clear(); }
+
 private:
     struct Span { // all runs from `first` to `last` have had their jobs
         Timestamp first;
@@ -69,12 +83,13 @@ private:
     void rewind(const Timing& timing, Timestamp now);
     void collect_due(const Timing& timing, Timestamp now, std::size_t count);
 
-    Timestamp cursor_;            // the first run that has not been looked at
-    Timestamp since_;             // the first run since the schedule was added, edited or resumed
-    Timestamp decided_;           // the time at which `cursor_` was chosen
-    std::int64_t passes_ = 0;     // how often the clock has been seen to go back
-    std::vector<Span> done_;      // ascending
-    std::vector<Timestamp> owed_; // ascending
+    Timestamp cursor_;              // the first run that has not been looked at
+    Timestamp since_;               // the first run since the schedule was added, edited or resumed
+    Timestamp decided_;             // the time at which `cursor_` was chosen
+    std::int64_t passes_ = 0;       // how often the clock has been seen to go back
+    std::vector<Span> done_;        // ascending
+    std::vector<Timestamp> owed_;   // ascending
+    std::vector<JobTraits> former_; // oldest first
 };
 
 } // namespace rowq::detail::cron

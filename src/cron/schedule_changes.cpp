@@ -67,19 +67,14 @@ struct EnqueuedRuns {
     std::optional<Id> last_job = {};
 };
 
-bool blocks_next_run(
-    const ScheduledJobs& jobs, const ScheduleInfo& info, Timestamp now, Timestamp database_now) {
-    return info.schedule.overlap == Overlap::skip &&
-           jobs.last_is_unfinished(info, now, database_now);
-}
-
 // Inserts a job for each run, and stores `state` with the last of them. With `keeps_last_job`, later
 // runs still wait for the earlier job.
 EnqueuedRuns enqueue_runs(
     ScheduleStore& store, const ScheduledJobs& jobs, const StoredSchedule& stored,
-    ScheduleInfo state, const Progress& progress, std::span<const Timestamp> runs, Timestamp now,
+    ScheduleInfo state, Progress progress, std::span<const Timestamp> runs, Timestamp now,
     bool keeps_last_job) {
     if (!runs.empty()) jobs.check(state.schedule);
+    if (!runs.empty() && !keeps_last_job) progress.clear_former_traits();
     EnqueuedRuns result;
     result.committed = store.advance(
         stored,
@@ -103,6 +98,14 @@ Error about_schedule(const Error& error, std::string_view name) {
     return {error.code(), fmt::format("schedule \"{}\": {}", shown, error.text()), error.details()};
 }
 
+bool blocks_next_run(
+    const ScheduledJobs& jobs, const StoredSchedule& stored, Timestamp now,
+    Timestamp database_now) {
+    return stored.info.schedule.overlap == Overlap::skip &&
+           jobs.last_is_unfinished(
+               stored.info, progress_of(stored, database_now).former_traits(), now, database_now);
+}
+
 ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule) {
     check_schedule(schedule);
     jobs.check(schedule);
@@ -121,6 +124,7 @@ ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Sc
             progress.restart(Timing(schedule), reading.now);
             next = progress.next();
         }
+        if (stored.info.last_job) progress.add_former_traits(job_traits(stored.info.schedule));
         if (!store.redefine(stored, schedule, next, progress.encode(stored.next_revision(), next)))
             return std::nullopt;
         return ScheduleChange::updated;
@@ -152,7 +156,7 @@ std::optional<Id> run_now(
         static_cast<void>(readable_schedule(stored));
         auto result = enqueue_runs(
             store, jobs, stored, stored.info, progress_of(stored, reading.now), {&reading.now, 1},
-            reading.now, blocks_next_run(jobs, stored.info, reading.now, reading.now));
+            reading.now, blocks_next_run(jobs, stored, reading.now, reading.now));
         if (!result.committed) return std::nullopt;
         return result;
     };
@@ -178,7 +182,7 @@ Advanced run_if_due(
     auto due = progress.take_due(schedule, timing, reading.now);
     // The job must be due at once, even if one of the two clocks is ahead.
     const auto now = std::min(clock.now(), reading.now);
-    if (!due.runs.empty() && blocks_next_run(jobs, stored.info, now, reading.now)) {
+    if (!due.runs.empty() && blocks_next_run(jobs, stored, now, reading.now)) {
         due.skipped = due.runs.back();
         due.runs.clear();
     }

@@ -37,4 +37,9 @@ struct Advanced {
     ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
     const std::string& name, const Clock& clock);
 
+// Whether the schedule skips its runs because its latest job is unfinished. `stored` must come from
+// ScheduleStore::find_to_change(). `now` is the time by the workers' clock.
+[[nodiscard]] bool blocks_next_run(
+    const ScheduledJobs& jobs, const StoredSchedule& stored, Timestamp now, Timestamp database_now);
+
 } // namespace rowq::detail::cron

@@ -3,6 +3,7 @@
 #include "base/json_object.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
 #include "claim/open_queue.hpp"
 #include "cron/definition.hpp"
 #include "query/bind.hpp"
@@ -14,7 +15,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace rowq::detail::cron {
 
@@ -25,7 +28,13 @@ Value scheduled_payload(const std::string& payload) {
     return is_text_id(payload) ? Value(payload) : Value(copy_bytes(payload));
 }
 
+std::uint64_t payload_hash(const std::string& payload) { return claim::lock_number({payload}); }
+
 } // namespace
+
+JobTraits job_traits(const Schedule& schedule) {
+    return {schedule.queue, payload_hash(schedule.payload)};
+}
 
 ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOptions limits)
     : database_(database),
@@ -136,23 +145,33 @@ std::optional<Id> ScheduledJobs::insert(
 }
 
 // Some tables reuse ids, so the row must also have the schedule's header or else its payload. A JSON
-// column reformats the payload, which leaves only the id and the queue.
+// column reformats the payload, which leaves only the id and the queue. A job in a queue that the
+// schedule has not used counts as finished, because that may be a dead-letter queue.
 bool ScheduledJobs::last_is_unfinished(
-    const ScheduleInfo& info, Timestamp now, Timestamp database_now) const {
+    const ScheduleInfo& info, std::span<const JobTraits> former, Timestamp now,
+    Timestamp database_now) const {
     if (!info.last_job) return false;
     const auto& schedule = info.schedule;
     const sql::TableSql t{dialect_, table_, catalog_};
     const auto statement = sql::select_scheduled_job(t);
-    const auto call =
-        query::bind(statement, {.queue = schedule.queue, .now = now, .id = *info.last_job});
-    const auto row = std::move(database_.read({&call, 1}, limits_).front());
+    std::vector<JobTraits> traits(former.begin(), former.end());
+    traits.push_back(job_traits(schedule));
+    db::Result row;
+    for (const auto& one : traits) {
+        const auto call =
+            query::bind(statement, {.queue = one.queue, .now = now, .id = *info.last_job});
+        row = std::move(database_.read({&call, 1}, limits_).front());
+        if (row.rows() > 0) break;
+    }
     if (row.rows() == 0) return false;
     const auto state = static_cast<JobState>(as_integer(row.at(0, 0)).value_or(0));
     if (!is_queued(state) && state != JobState::running) return false;
     if (sql::base_state(state) == JobState::scheduled && info.last_run > database_now) return false;
     if (!table_.has(Role::headers))
         return sql::value_kind(*t.find(Role::payload)) == ValueKind::json ||
-               as_text(row.at(0, 2)) == schedule.payload;
+               std::ranges::count(
+                   traits, payload_hash(as_text(row.at(0, 2)).value_or("")),
+                   &JobTraits::payload_hash) > 0;
     if (table_.is_header_column(schedule_header) || table_.is_header_column(scheduled_at_header))
         return true; // the headers column lacks them
     const auto run = ScheduledRun::from_headers(as_text(row.at(0, 1)).value_or(""));

@@ -1,6 +1,7 @@
 // Inserts the jobs of schedules into a job table, and finds out whether they have finished.
 #pragma once
 
+#include "cron/due_runs.hpp"
 #include "db/database.hpp"
 #include "publish/column_values.hpp"
 #include "query/shard_map.hpp"
@@ -12,6 +13,8 @@
 #include <span>
 
 namespace rowq::detail::cron {
+
+[[nodiscard]] JobTraits job_traits(const Schedule& schedule);
 
 // Unlike a publisher, which trusts the description, this also consults the catalog: any worker must
 // be able to insert, although its description was written for consuming. Thread safe.
@@ -30,9 +33,11 @@ public:
         Timestamp now) const;
 
     // Whether the schedule's latest job is still due, delayed or running. A delayed job does not
-    // count if its run is after `database_now`, because the clocks were then ahead.
+    // count if its run is after `database_now`, because the clocks were then ahead. The job has the
+    // traits of the present definition, or some of the `former` ones.
     [[nodiscard]] bool last_is_unfinished(
-        const ScheduleInfo& info, Timestamp now, Timestamp database_now) const;
+        const ScheduleInfo& info, std::span<const JobTraits> former, Timestamp now,
+        Timestamp database_now) const;
 
 private:
     [[nodiscard]] PushOptions push_options(const Schedule& schedule, Timestamp run) const;

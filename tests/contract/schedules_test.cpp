@@ -288,6 +288,37 @@ TEST_P(SchedulesWithEachStrategy, skip_runs_while_the_last_job_is_unfinished) {
     EXPECT_TRUE(enqueues({.processed_at = true}));
 }
 
+TEST_P(Schedules, still_wait_for_an_unfinished_job_after_any_edit) {
+    auto schedule = rare();
+    schedule.overlap = Overlap::skip;
+    const auto jobs_after_edit = [&](const Roles& roles = {}) {
+        admin().add_schedule(schedule);
+        make_due();
+        EXPECT_TRUE(run_once(jobs(roles)));
+        return count();
+    };
+    schedule.queue = "the \"first\" é";
+    ASSERT_EQ(jobs_after_edit(), 1);
+    schedule.payload = "edited";
+    EXPECT_EQ(jobs_after_edit({.headers = false}), 1);
+    for (int i = 0; i < 10; ++i) {
+        schedule.queue = "q" + std::to_string(i);
+        schedule.priority = i;
+        ASSERT_EQ(jobs_after_edit({.headers = i % 2 == 0}), 1);
+    }
+    admin().pause_schedule("s");
+    admin().resume_schedule("s");
+    schedule.every = long_interval - 1s;
+    EXPECT_EQ(jobs_after_edit(), 1);
+    EXPECT_EQ(admin().explain(stored().last_job.value()).reasons.back().code, "blocks_schedule");
+
+    session().run("UPDATE jobs SET queue = 'q9'");
+    schedule.queue = "last";
+    EXPECT_EQ(jobs_after_edit(), 1) << "the job was moved along with its schedule";
+    session().run("UPDATE jobs SET queue = 'dead letters'");
+    EXPECT_EQ(jobs_after_edit(), 2);
+}
+
 TEST_P(Schedules, still_wait_for_an_unfinished_job_after_a_manual_run) {
     auto schedule = rare();
     schedule.overlap = Overlap::skip;

@@ -277,19 +277,20 @@ Outcome ShellHandler::run(
 
 // Standard error goes into the failure's details, because the log already shows it.
 Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& file) const {
+    const auto reason = failure_reason(end);
     // Shortens the output once, rather than for each job of a batch.
-    const auto failure = [&](std::optional<Outcome> next) {
+    const auto details = [&] {
         constexpr std::size_t max_recorded_bytes = 2'000;
-        const auto reason = failure_reason(end);
         const auto message = shortened_error(reason + ": " + end.stderr_text, max_recorded_bytes);
-        return JobFailure(reason, next, message.substr(reason.size() + 2));
+        return message.substr(reason.size() + 2);
     };
-    if (end.timed_out || end.terminated || end.signal != 0) throw failure(std::nullopt);
+    if (end.timed_out) throw JobTimeout(reason, std::nullopt, details());
+    if (end.terminated || end.signal != 0) throw JobFailure(reason, std::nullopt, details());
     auto outcome = file.read();
     if (outcome && outcome->kind() != Outcome::Kind::retry_after) return *outcome;
     if (!outcome && end.exit_code == EX_OK) return ack();
     if (!outcome && end.exit_code == EX_DATAERR) outcome = dead_letter();
-    throw failure(outcome);
+    throw JobFailure(reason, outcome, details());
 }
 
 std::string ShellHandler::failure_reason(const CommandResult& end) const {

@@ -196,6 +196,7 @@ Reply HttpClient::post(
     if (reply.status < 200) reply.status = 0;
     if (reply.status == 0 || code != CURLE_OK) {
         reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
+        reply.timed_out = code == CURLE_OPERATION_TIMEDOUT;
         reply.error = error[0] != '\0'   ? error.data()
                       : code != CURLE_OK ? curl_easy_strerror(code)
                                          : "the response has no final status";

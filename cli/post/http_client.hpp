@@ -19,6 +19,7 @@ struct Reply {
     std::string body = {};        // at most `max_body` bytes
     std::string error = {}; // why the response is missing or incomplete; never contains credentials
     bool aborted = false;
+    bool timed_out = false;
 };
 
 // Keeps one connection alive for each request that was in progress at the same time. Verifies TLS

@@ -150,10 +150,12 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     // stopping or the lease has expired in an outage.
     if (is_incomplete && reply.aborted && delivery.stop_token().stop_requested())
         throw std::runtime_error("the request was aborted");
-    if (is_incomplete)
-        throw std::runtime_error(
-            (is_result ? "incomplete HTTP response: " : "no HTTP response: ") +
-            without_secrets(reply.error, secrets_of(headers)));
+    if (is_incomplete) {
+        const auto reason = (is_result ? "incomplete HTTP response: " : "no HTTP response: ") +
+                            without_secrets(reply.error, secrets_of(headers));
+        if (reply.timed_out) throw JobTimeout(reason);
+        throw std::runtime_error(reason);
+    }
 
     if (status_class == StatusClass::delivered) {
         delivery.set_result(reply.body);

@@ -37,6 +37,13 @@ private:
     std::shared_ptr<const std::string> details_; // shared, so that copying cannot throw
 };
 
+/// A JobFailure for a handler that enforces a timeout of its own, for example by killing a process.
+/// The observer gets `timed_out` before `failed`, as it does with Subscription::timeout().
+class ROWQ_API JobTimeout : public JobFailure {
+public:
+    using JobFailure::JobFailure;
+};
+
 /// Throw it from a handler that cannot start for a reason unrelated to its job, such as a lack of
 /// memory. The job is released without using an attempt, and claims back off from 100 ms to 5 s.
 class ROWQ_API HandlerNotStarted : public std::runtime_error {

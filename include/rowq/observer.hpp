@@ -45,7 +45,7 @@ struct Event {
         resumed, ///< the pause ended
         /// An operator cancelled or deleted job `job_id`. If it is running, its stop token has fired.
         cancelled,
-        timed_out, ///< job `job_id` exceeded Subscription::timeout(), and its stop token has fired
+        timed_out, ///< job `job_id` exceeded Subscription::timeout(), or failed with JobTimeout
         stuck,     ///< the handler of job `job_id` still runs, long after it timed out
         pruned,    ///< retention deleted `count` jobs; `text` is "done" or "dead"
         /// A push with unique keys had the PushOutcome named in `text` for `count` jobs. In the

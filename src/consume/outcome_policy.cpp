@@ -369,6 +369,11 @@ Decision OutcomePolicy::after_handler_failure(
                 thrown.what()),
             failure != nullptr ? failure->outcome() : std::nullopt,
             failure != nullptr ? failure->details() : "");
+    else if (dynamic_cast<const JobTimeout*>(&thrown) != nullptr)
+        reporter_.report(
+            {.kind = Event::Kind::timed_out,
+             .text = fmt::format("job {} timed out", rowq::to_string(job.id()))},
+            &job);
     const std::exception& error = timeout ? *timeout : thrown;
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));

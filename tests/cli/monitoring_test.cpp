@@ -73,6 +73,39 @@ TEST_P(Monitoring, serves_metrics_and_probes_until_the_last_command_ends) {
     }
 }
 
+TEST_P(Monitoring, counts_each_job_whose_command_times_out) {
+    folder.write("rowq.toml", R"(
+[[subscription]]
+queue = 'single'
+exec = 'sleep 60'
+timeout = '10ms'
+max_attempts = 1
+[[subscription]]
+queue = 'batch'
+exec = 'sleep 60'
+batch = 2
+timeout = '10ms'
+max_attempts = 1
+[[subscription]]
+queue = 'kind'
+max_attempts = 1
+[[subscription.kind]]
+name = 'slow'
+exec = 'sleep 60'
+timeout = '10ms'
+)");
+    ASSERT_EQ(
+        run("for q in single batch kind; do seq 2 | rowq push --lines --queue $q --kind slow; done")
+            .status,
+        0);
+    const auto worker = start("exec rowq work --config rowq.toml" + listen + "2>log");
+    ASSERT_TRUE(find_port()) << run("cat log").out;
+    ASSERT_TRUE(eventually(
+        [&] { return session().number("SELECT count(failed_at) FROM rowq_jobs") == 6; }));
+    folder.write("metrics", fetch("/metrics"));
+    EXPECT_EQ(run("grep -c '^rowq_jobs_timed_out_total.* 2$' metrics").out, "3\n");
+}
+
 TEST_P(Monitoring, a_port_in_use_stops_the_worker_before_any_claim) {
     std::ofstream(folder / "rowq.toml")
         << "backlog_refresh = 'off'\n[[subscription]]\nqueue = 'idle'\nexec = 'true'\n";

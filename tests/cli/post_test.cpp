@@ -242,12 +242,14 @@ TEST_P(PostingOnce, honours_retry_after) {
 
 TEST_P(PostingOnce, retries_after_a_timeout_or_a_refused_connection_without_revealing_credentials) {
     push("slow");
-    const auto timed_out = run(post("--drain --timeout 50ms --max-attempts 1"));
+    const auto timed_out = run(post("--drain --json --timeout 50ms --max-attempts 1"));
+    EXPECT_TRUE(has(timed_out.out, R"("event":"timed_out")")) << timed_out.out;
     EXPECT_TRUE(has(timed_out.err, "no HTTP response")) << timed_out.err;
     push("fine");
     const auto refused =
         run(post("--drain -v --max-attempts 2", "http://ada:hunter2@127.0.0.1:1/?token=hunter2"));
     EXPECT_TRUE(has(refused.err, "1 retried, 1 dead")) << refused.err;
+    EXPECT_FALSE(has(refused.err, "timed out")) << refused.err;
     EXPECT_TRUE(has(errors_of("fine"), "no HTTP response"));
     EXPECT_FALSE(has(refused.err + errors_of("fine"), "hunter2"));
 }

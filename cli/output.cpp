@@ -22,20 +22,18 @@ void print_line(std::string_view line) {
     print_bytes("\n");
 }
 
-void print_json(const nlohmann::json& object) {
-    print_line(object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+std::string format_json_line(const nlohmann::json& object) {
+    return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
+
+void print_json(const nlohmann::json& object) { print_bytes(format_json_line(object)); }
 
 void flush_output() {
     if (std::fflush(stdout) != 0)
         throw std::runtime_error("standard output cannot be written: is it closed or full?");
 }
 
-void print_error(const std::string& text) noexcept {
-    static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr));
-}
-
-void print_table(
+std::string format_table(
     const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
     for (auto& row : cells) { // control characters in names and ids could break the layout
         for (auto& cell : row) cell = printable(on_one_line(std::move(cell)));
@@ -46,14 +44,20 @@ void print_table(
         for (std::size_t i = 0; i < row.size(); ++i)
             widths.at(i) = std::max(widths.at(i), row[i].size());
     }
-    const auto print_row = [&](const std::vector<std::string>& row) {
-        std::string line;
+    std::string text;
+    const auto add_row = [&](const std::vector<std::string>& row) {
         for (std::size_t i = 0; i < row.size(); ++i)
-            line += i + 1 == row.size() ? row[i] : fmt::format("{:<{}}  ", row[i], widths[i]);
-        print_line(line);
+            text += i + 1 == row.size() ? row[i] : fmt::format("{:<{}}  ", row[i], widths[i]);
+        text += '\n';
     };
-    print_row(head);
-    for (const auto& row : cells) print_row(row);
+    add_row(head);
+    for (const auto& row : cells) add_row(row);
+    return text;
+}
+
+void print_table(
+    const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
+    print_bytes(format_table(head, std::move(cells)));
 }
 
 } // namespace rowq::cli

@@ -1,6 +1,8 @@
 // Prints lines, JSON and tables.
 #pragma once
 
+#include "standard_streams.hpp"
+
 #include <nlohmann/json_fwd.hpp>
 
 #include <string>
@@ -15,10 +17,13 @@ void print_line(std::string_view line);
 void print_json(const nlohmann::json& object);
 void flush_output();
 
-// Writes to standard error and ignores write failures.
-void print_error(const std::string& text) noexcept;
-
 // Prints aligned columns separated by two spaces.
 void print_table(const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells);
+
+// What print_json() and print_table() write. A command that handles SIGTERM passes it to
+// print_unbuffered(), because the functions above wait for a reader without limit.
+[[nodiscard]] std::string format_json_line(const nlohmann::json& object);
+[[nodiscard]] std::string format_table(
+    const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells);
 
 } // namespace rowq::cli

@@ -32,6 +32,9 @@ void raise_deferred_signal() {
     const int signal = deferred_signal;
     if (signal == 0) return;
     static_cast<void>(std::signal(signal, SIG_DFL));
+    sigset_t none;
+    sigemptyset(&none);
+    pthread_sigmask(SIG_SETMASK, &none, nullptr); // see limit_writes_after_stop_signal()
     static_cast<void>(std::raise(signal));
 }
 

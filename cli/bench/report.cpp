@@ -24,21 +24,25 @@ std::string rate_text(const Rate& rate) {
 
 std::string latency_text(Seconds time) { return fmt::format("{:.2f} ms", in_milliseconds(time)); }
 
-} // namespace
-
-void print_as_json(const Settings& settings, const Result& result) {
-    if (result.skipped) return print_json({{"claim", result.claim}, {"skipped", *result.skipped}});
+nlohmann::json measurement_json(const Settings& settings, const Result& result) {
+    if (result.skipped) return {{"claim", result.claim}, {"skipped", *result.skipped}};
     auto latency = rate_json(result.load);
     latency["p50_ms"] = in_milliseconds(result.p50);
     latency["p99_ms"] = in_milliseconds(result.p99);
-    print_json(
-        {{"claim", result.claim},
-         {"workers", settings.workers},
-         {"handler_time_ms", settings.handler_time.count()},
-         {"payload_size", settings.payload_size},
-         {"push", rate_json(result.push)},
-         {"throughput", rate_json(result.throughput)},
-         {"latency", latency}});
+    return {
+        {"claim", result.claim},
+        {"workers", settings.workers},
+        {"handler_time_ms", settings.handler_time.count()},
+        {"payload_size", settings.payload_size},
+        {"push", rate_json(result.push)},
+        {"throughput", rate_json(result.throughput)},
+        {"latency", latency}};
+}
+
+} // namespace
+
+void print_as_json(const Settings& settings, const Result& result) {
+    print_unbuffered(format_json_line(measurement_json(settings, result)));
 }
 
 void print_as_text(const Settings& settings, std::span<const Result> results) {
@@ -50,15 +54,15 @@ void print_as_text(const Settings& settings, std::span<const Result> results) {
              latency_text(result.p50), latency_text(result.p99), rate_text(result.load)});
     }
     if (!rows.empty()) {
-        print_table({"CLAIM", "PUSH", "THROUGHPUT", "P50", "P99", "LOAD"}, rows);
-        print_line(fmt::format(
+        print_unbuffered(format_table({"CLAIM", "PUSH", "THROUGHPUT", "P50", "P99", "LOAD"}, rows));
+        print_unbuffered(fmt::format(
             "\nWorkers: {}. Handler time: {} ms. Payload: {} bytes.\n"
-            "P50 and P99 are the latency from push to handler start, at the given load.",
+            "P50 and P99 are the latency from push to handler start, at the given load.\n",
             settings.workers, settings.handler_time.count(), settings.payload_size));
     }
     for (const auto& result : results) {
         if (result.skipped)
-            print_line(fmt::format("{} was skipped: {}", result.claim, *result.skipped));
+            print_unbuffered(fmt::format("{} was skipped: {}\n", result.claim, *result.skipped));
     }
 }
 

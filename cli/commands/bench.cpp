@@ -68,7 +68,6 @@ void measure_strategies(
         results.push_back(measure_in_new_table(globals, command, options, claim, progress));
         progress.clear();
         if (globals.json) bench::print_as_json(command.settings, results.back());
-        flush_output();
     }
     if (std::ranges::all_of(results, [](const auto& result) { return result.skipped.has_value(); }))
         throw std::runtime_error("nothing was measured: choose another strategy with --claim");
@@ -85,6 +84,7 @@ void measure_strategies(
 // After a failure or a signal, still prints the strategies that were completed.
 void run(const GlobalOptions& globals, const BenchCommand& command) {
     check_bench_usage(globals, command.settings);
+    limit_writes_after_stop_signal();
     bench::Progress progress(globals.quiet);
     std::vector<bench::Result> results;
     std::exception_ptr failure;
@@ -98,7 +98,6 @@ void run(const GlobalOptions& globals, const BenchCommand& command) {
     progress.clear();
     try {
         if (!globals.json) bench::print_as_text(command.settings, results);
-        flush_output();
     } catch (...) {
         if (!failure) throw; // the earlier error may name a table that is left
     }

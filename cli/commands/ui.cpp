@@ -90,6 +90,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
             "delete jobs; set ROWQ_UI_TOKEN or pass --token-file",
             endpoint.address));
 
+    limit_writes_after_stop_signal();
     dashboard::LazyAdmin admin(globals, command.admin);
     open_if_reachable(admin);
     auto& stop_requested = catch_stop_signals();
@@ -99,10 +100,9 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     const auto url =
         fmt::format("http://{}{}/", server.endpoint().to_string(), options.path_prefix);
     if (globals.json)
-        print_json({{"url", url}});
+        print_unbuffered(format_json_line({{"url", url}}));
     else if (!globals.quiet)
-        print_line(fmt::format("The dashboard is at {} (Ctrl-C stops it)", url));
-    flush_output();
+        print_unbuffered(fmt::format("The dashboard is at {} (Ctrl-C stops it)\n", url));
 
     while (sem_wait(&stop_requested) != 0) {
     }

@@ -163,6 +163,7 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     const auto endpoint =
         config.listen ? std::optional(listen_endpoint(*config.listen)) : std::nullopt;
     const Watchdog watchdog; // forks, so it must precede all threads and sockets
+    limit_writes_after_stop_signal();
     CallServer calls;
     const HandlerContext context{globals, watchdog, calls, config.grace.value_or(30s), [observer] {
                                      return observer->stopping();
@@ -179,7 +180,7 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         listener.emplace(*endpoint, globals, broker, metrics);
         const LogLine line{.message = "listening on " + listener->url()};
         if (endpoint->port == 0)
-            write_log(globals.log_format, line); // even with --quiet
+            print_log(globals.log_format, line); // even with --quiet
         else
             observer->log(line);
     }
@@ -219,7 +220,7 @@ int run_work(GlobalOptions globals, const WorkCommand& command) try {
     return serve_queues(globals, command);
 } catch (const std::exception& error) {
     if (globals.log_format == LogFormat::text) throw;
-    write_log(globals.log_format, {LogLevel::error, error.what()});
+    print_log(globals.log_format, {LogLevel::error, error.what()});
     return dynamic_cast<const UsageError*>(&error) != nullptr ? 2 : 1;
 }
 

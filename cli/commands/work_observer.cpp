@@ -57,22 +57,26 @@ bool WorkObserver::logs(LogLevel level) const noexcept {
 void WorkObserver::log(const LogLine& line) const noexcept {
     if (!logs(line.level)) return;
     if (progress_) print_error("\r\033[K"); // clears the running summary
-    write_log(format_, line);
+    print_log(format_, line);
 }
 
 void WorkObserver::print(const Event& event) const {
     const bool is_opened = event.kind == Event::Kind::opened;
     if (logs(is_opened ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
-    if (progress_ && event.kind == Event::Kind::settled) fmt::print(stderr, "\r{}   ", summary());
+    if (progress_ && event.kind == Event::Kind::settled)
+        print_error(fmt::format("\r{}   ", summary()));
 }
 
 void WorkObserver::print_json(const Event& event) {
     const std::lock_guard lock(mutex_);
-    if (output_error_) return;
+    if (output_error_ || discards_events_) return;
     const auto object = event_json(event);
     try {
-        print_line(object);
-        flush_output();
+        discards_events_ = !print_unbuffered(object + '\n');
+        if (discards_events_)
+            log(
+                {LogLevel::error,
+                 "standard output is blocked, so the events of this shutdown are discarded: check the program that reads it"});
     } catch (...) {
         output_error_ = std::current_exception();
         if (output_failed_) output_failed_();

@@ -1,5 +1,7 @@
 #include "exec/stderr_relay.hpp"
 
+#include "standard_streams.hpp"
+
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -22,20 +24,6 @@ namespace {
 // This much is kept from each end of the output, because the cause of a failure may be at either.
 constexpr std::size_t kept_stderr_bytes = 256 * 1024;
 constexpr std::size_t max_open_line = 65'536;
-
-// Discards the text if standard error is closed or its disk is full.
-void pass_to_stderr(std::string_view text) {
-    while (!text.empty()) {
-        const auto written = write(STDERR_FILENO, text.data(), text.size());
-        pollfd writable{STDERR_FILENO, POLLOUT, 0};
-        if (written >= 0)
-            text.remove_prefix(static_cast<std::size_t>(written));
-        else if (errno == EAGAIN)
-            poll(&writable, 1, -1);
-        else if (errno != EINTR)
-            return;
-    }
-}
 
 } // namespace
 
@@ -61,11 +49,11 @@ struct StderrRelay::State {
     }
 
     void pass_on(std::string_view text) const {
-        if (!json_line) return pass_to_stderr(text);
+        if (!json_line) return print_error(text);
         auto line = *json_line;
         for (std::size_t at = 0; at < text.size(); at += line.message.size() + 1) {
             line.message = text.substr(at, text.find('\n', at) - at);
-            write_log(LogFormat::json, line);
+            print_log(LogFormat::json, line);
         }
     }
 

@@ -11,6 +11,7 @@
 #include <rowq/table.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

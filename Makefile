@@ -16,7 +16,8 @@ run = tools/servers run -- tools/run-tests --build build/$(1) --tier $(2) "$$ONL
 # The preset `demo` builds quickly, but has only the SQLite driver.
 demo_preset = $(if $(DB),release,demo)
 
-build: setup  ## build the library and the CLI (build/bin/rowq)
+build:  ## build the library and the CLI (build/bin/rowq)
+	@tools/setup install || echo "Building with the libraries that are installed" >&2
 	@tools/build release
 	@mkdir -p build/bin && ln -sfn ../release/bin/rowq build/bin/rowq
 

@@ -13,13 +13,23 @@ using namespace std::chrono_literals;
 
 std::chrono::milliseconds FailingTopics::add(
     const std::string& topic, std::string reason, Time now) {
-    constexpr auto time_to_fail_again = 15s; // a poll and a sink's default timeout, with a margin
     const std::lock_guard lock(mutex_);
     forget_expired(now);
     auto& failure = failures_.try_emplace(topic, Failure{now}).first->second;
-    const auto delay = std::clamp<Time::duration>((now - failure.since) / 2, 1s, 30s);
-    failure.expiry = now + delay + time_to_fail_again;
     failure.reason = std::move(reason);
+    return failure.schedule_retry(now);
+}
+
+std::chrono::milliseconds FailingTopics::extend(const std::string& topic, Time now) {
+    const std::lock_guard lock(mutex_);
+    const auto found = failures_.find(topic);
+    return found == failures_.end() ? 1s : found->second.schedule_retry(now);
+}
+
+std::chrono::milliseconds FailingTopics::Failure::schedule_retry(Time now) {
+    constexpr auto time_to_fail_again = 15s; // a poll and a sink's default timeout, with a margin
+    const auto delay = std::clamp<Time::duration>((now - since) / 2, 1s, 30s);
+    expiry = now + delay + time_to_fail_again;
     return std::chrono::floor<std::chrono::milliseconds>(delay);
 }
 

@@ -17,6 +17,8 @@ public:
 
     // Returns how long the topic's jobs should wait: half as long as it has failed, from 1 s to 30 s.
     std::chrono::milliseconds add(const std::string& topic, std::string reason, Time now);
+    // Like add(), for a topic that was not tried. If it is not failing, only returns the shortest wait.
+    std::chrono::milliseconds extend(const std::string& topic, Time now);
     void remove(const std::string& topic);
 
     [[nodiscard]] bool contains(const std::string& topic) const;
@@ -28,6 +30,8 @@ private:
         Time since;
         Time expiry = {};
         std::string reason = {};
+
+        std::chrono::milliseconds schedule_retry(Time now);
     };
 
     void forget_expired(Time now);

@@ -132,10 +132,13 @@ public:
             if (is_about_one_record(reports_[i])) rejection = std::exchange(receipts[i], {}).reason;
         }
         explain_silence(messages, receipts);
-        // Ending the producer drops late reports, and its memory of missing or forbidden topics.
-        if (std::ranges::count(receipts, Status::confirmed, &Receipt::status) <
-            std::ssize(receipts))
-            producer_.reset();
+        // Ending the producer drops late reports, and its memory of missing or forbidden topics. A
+        // message that state_of() has held back leaves neither, so its topic is only looked up again.
+        std::erase_if(topics_, [](const auto& one) { return remedy_for(one.second) != nullptr; });
+        for (std::size_t i = 0; i < messages.size(); ++i) {
+            if (receipts[i].status != Status::confirmed && topics_.contains(messages[i].topic))
+                producer_.reset();
+        }
         if (!rejection.empty()) throw Rejection(rejection);
     }
 

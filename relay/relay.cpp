@@ -12,6 +12,7 @@
 #include <deque>
 #include <iterator>
 #include <mutex>
+#include <random>
 #include <set>
 #include <utility>
 
@@ -67,6 +68,10 @@ private:
     using Indexes = std::vector<std::size_t>;
     using Status = Receipt::Status;
 
+    // Each DestinationError may cost a new connection, and each job may have a topic of its own.
+    // Finding one topic among the 2,500 of a default batch takes 13.
+    static constexpr int max_refusals = 32;
+
     struct Round {
         void add(std::size_t job, Message message) {
             jobs.push_back(job);
@@ -103,6 +108,7 @@ private:
     void publish(Sink& sink, Round round) {
         round.take_if([&](auto n) { return jobs_[round.jobs[n]].stop_token().stop_requested(); });
         if (round.jobs.empty()) return;
+        if (refusals_ >= max_refusals) return postpone(round);
         std::vector<Receipt> receipts(round.jobs.size());
         sink.connect();
         try {
@@ -114,6 +120,7 @@ private:
             return publish(sink, std::move(round));
         } catch (const DestinationError& error) {
             take_answered(round, receipts);
+            ++refusals_;
             return find_failing_topic(sink, std::move(round), error.what());
         } catch (...) {
             take_answered(round, receipts);
@@ -132,8 +139,18 @@ private:
             return;
         }
         const auto& middle = *std::next(topics.begin(), std::ssize(topics) / 2);
-        publish(sink, round.take_if([&](auto n) { return round.messages[n].topic < middle; }));
+        auto half = round.take_if([&](auto n) { return round.messages[n].topic < middle; });
+        // In random order, so that max_refusals does not always leave out the same topics.
+        if (random_() % 2 == 0) std::swap(half, round);
+        publish(sink, std::move(half));
         publish(sink, std::move(round));
+    }
+
+    // Gives jobs back untried. Their topics keep failing if they have done so before.
+    void postpone(const Round& round) {
+        for (std::size_t n = 0; n < round.jobs.size(); ++n)
+            outcomes_[round.jobs[n]] =
+                snooze(failing_.extend(round.messages[n].topic, Clock::now()));
     }
 
     // Records the answers that have arrived, and leaves the other messages in the round.
@@ -177,8 +194,10 @@ private:
     std::vector<std::optional<std::size_t>> successors_; // the next job with the same key
     std::vector<Outcome> outcomes_;
     std::map<std::string, std::chrono::milliseconds>
-        delays_;             // of the topics that failed in this batch
-    Indexes ready_;          // jobs whose predecessors are confirmed
+        delays_;    // of the topics that failed in this batch
+    Indexes ready_; // jobs whose predecessors are confirmed
+    int refusals_ = 0;
+    std::minstd_rand random_{static_cast<std::uint32_t>(Clock::now().time_since_epoch().count())};
     bool timed_out_ = false; // ends the batch, so that its acks wait for one timeout at most
 };
 

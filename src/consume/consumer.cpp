@@ -380,6 +380,10 @@ Consumer::ClaimReply Consumer::send_claim(
         if (claimed->evaded_scope) delivery_history_.delay(*job, 1s);
         result.rejected.push_back(job);
     }
+    if (claim.isolated && !result.jobs.empty() && result.jobs.front()->lease_expired())
+        reporter_.warn(fmt::format(
+            "job {} may have crashed its last worker, so this process starts no other job beside it",
+            rowq::to_string(result.jobs.front()->id())));
     if (!result.jobs.empty() && !shutdown_.stop_requested())
         reporter_.report(
             {.kind = Event::Kind::claimed,

@@ -46,11 +46,11 @@ public:
     [[nodiscard]] bool is_suspect(
         int attempt, bool lease_expired, std::optional<int> threshold) const noexcept;
 
-    // Whether a suspect gets the full `window` to itself, however long isolation has lasted. Another
-    // crash would kill it. After a single crash that is not worth the delay, because the cause may
-    // have been a deployment, which makes suspects of all running jobs.
-    [[nodiscard]] bool needs_full_window(int attempt) const noexcept {
-        return attempt >= 3 && is_last_attempt(attempt);
+    // Whether other suspects must wait for this one beyond the `window`, because another crash would
+    // kill it. That is worth the delay only if there may have been two crashes. A single one may have
+    // been a deployment, which makes suspects of all running jobs.
+    [[nodiscard]] bool protects_last_attempt(int attempt) const noexcept {
+        return config_.has_crash_marker && attempt >= 3 && is_last_attempt(attempt);
     }
 
 private:

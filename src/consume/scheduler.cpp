@@ -274,27 +274,40 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
 // Returns how many claimed jobs to keep: those before the first suspected poison job. The caller
 // releases the rest, to preserve order. Also requests isolation, or withdraws that request.
 std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
-    const auto* suspect = std::ranges::find_if(jobs, [&](const auto& job) {
-        return poison_.is_suspect(job->attempt(), job->lease_expired(), claim.suspect_threshold);
-    });
+    const auto find_suspect = [&](std::optional<int> threshold) {
+        return std::ranges::find_if(jobs, [&](const auto& job) {
+            return poison_.is_suspect(job->attempt(), job->lease_expired(), threshold);
+        });
+    };
+    const auto* suspect = find_suspect(claim.suspect_threshold);
     if (claim.isolated && suspect != jobs.end()) {
         isolated_job_ = suspect->get();
-        released_suspect_.reset();
-        isolation_.suspect_starts(poison_.needs_full_window(isolated_job_->attempt()), now);
+        released_suspect_ = {};
+        isolation_.suspect_starts(poison_.protects_last_attempt(isolated_job_->attempt()), now);
         return jobs.size();
     }
-    if (claim.isolated) isolation_.end_turn();
-    if (claim.isolated || !claim.suspect_threshold) isolation_.withdraw();
-    const bool others_are_isolated = isolating(now);
-    if (suspect != jobs.end()) {
-        const ScheduledJob& job = **suspect;
-        if (!released_suspect_ || released_suspect_->id != job.id() ||
-            released_suspect_->attempt != job.attempt())
-            released_suspect_ = {job.id(), job.attempt(), now};
-        isolation_.request(released_suspect_->since, now);
+    if (claim.isolated) {
+        released_suspect_.times_overtaken =
+            jobs.empty() ? 0 : released_suspect_.times_overtaken + 1;
+        isolation_.end_turn();
+        isolation_.withdraw();
+    } else if (!claim.suspect_threshold) {
+        if (find_suspect(poison_.suspect_threshold(now)) != jobs.end()) isolation_.give_up(now);
+        isolation_.withdraw();
     }
-    if (others_are_isolated) return 0;
-    return static_cast<std::size_t>(suspect - jobs.begin());
+    const bool others_are_isolated = isolating(now);
+    if (suspect != jobs.end()) request_isolation(**suspect, now);
+    return others_are_isolated ? 0 : static_cast<std::size_t>(suspect - jobs.begin());
+}
+
+// An isolated claim takes one job, which need not be the suspect. If more urgent jobs keep coming
+// first, the suspect runs beside them rather than never.
+void Scheduler::request_isolation(const ScheduledJob& suspect, Time now) {
+    constexpr int max_times_overtaken = 3;
+    if (released_suspect_.id != suspect.id() || released_suspect_.attempt != suspect.attempt())
+        released_suspect_ = {suspect.id(), suspect.attempt()};
+    isolation_.request(now);
+    if (released_suspect_.times_overtaken >= max_times_overtaken) isolation_.give_up(now);
 }
 
 // Queues up to `limit` claimed jobs and returns how many. Stops at a job that cannot start at once
@@ -368,6 +381,7 @@ void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Ti
     report_activity();
     if (&job == isolated_job_) {
         isolated_job_ = nullptr;
+        isolation_.limit_turn(now);
         isolation_.end_turn();
     }
     if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;

@@ -210,6 +210,7 @@ private:
     [[nodiscard]] std::size_t claim_budget() const noexcept;
     [[nodiscard]] Time next_claim_time_if_granted(Time now) const noexcept;
     [[nodiscard]] std::optional<Claim> begin_claim(std::size_t limit, bool chained, Time now);
+    void request_isolation(const ScheduledJob& suspect, Time now);
     void report_activity() noexcept;
     [[nodiscard]] std::size_t count_before_suspect(
         const Claim& claim, const JobList& jobs, Time now);
@@ -242,13 +243,12 @@ private:
     // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    struct ReleasedSuspect {
-        Id id;
-        int attempt;
-        Time since;
+    struct ReleasedSuspect { // the latest for which isolation was requested
+        Id id = {};
+        int attempt = 0;
+        int times_overtaken = 0;
     };
-    std::optional<ReleasedSuspect>
-        released_suspect_;                       // the latest for which isolation was requested
+    ReleasedSuspect released_suspect_;
     const ScheduledJob* isolated_job_ = nullptr; // the suspect that has the turn
     Time last_settlement_{};                     // when the latest settlement began
     bool claimed_since_run_ = false;             // true: start a ready job before prefetching more

@@ -21,8 +21,9 @@ namespace rowq::detail::consume {
 //    job. It withdraws its request when a claim finds no suspect.
 // 3. When no request is left, all members claim as usual.
 //
-// Isolation stalls the process, so it ends at a deadline. If suspects remain by then, they count as
-// ordinary jobs for as long again.
+// Isolation stalls the process, so the other members wait only until a deadline. If a suspect remains
+// by then, isolation gives up: for as long again, suspects count as ordinary jobs. The exception is a
+// suspect on its last attempt, which another crash would kill. No other suspect starts beside it.
 //
 // Does no I/O and reads no clock. Members wake no one: those that wait for another member ask again
 // every 25 ms. Outside isolation, claims take no lock here.
@@ -51,9 +52,7 @@ public:
             if (busy_until_.load() != time) busy_until_ = time;
         }
 
-        // `since`: when the member first had to release this suspect. The time limits count from
-        // then, so that a suspect cannot starve if the isolated claims keep finding other jobs.
-        void request(Time since, Time now);
+        void request(Time now);
         void withdraw();
 
         // Whether the member must neither make ordinary claims nor keep their jobs.
@@ -63,8 +62,12 @@ public:
         // Empty if the member may not claim now. A turn lasts until end_turn().
         [[nodiscard]] std::optional<ClaimMode> begin_claim(Time now);
 
-        // The isolated claim has found a suspect. `renews_deadline` gives it the full duration.
-        void suspect_starts(bool renews_deadline, Time now);
+        // Call if a suspect cannot be isolated: an unguarded claim has found it, or other jobs keep
+        // overtaking it.
+        void give_up(Time now);
+
+        // The isolated claim has found a suspect.
+        void suspect_starts(bool is_last_attempt, Time now);
         // Lets the next turn begin at `time`, even if the suspect is not settled by then.
         void limit_turn(Time time);
         void end_turn();
@@ -73,9 +76,13 @@ public:
         friend SuspectIsolation;
 
         [[nodiscard]] bool is_unaffected(Time now) const noexcept {
-            return !has_request_ && now >= shared_->unguarded_until_.load();
+            return !has_request_ && now >= shared_->active_until_.load();
         }
-        [[nodiscard]] Time blocked_until() const noexcept; // needs the mutex
+        // These need the mutex.
+        [[nodiscard]] Time blocked_until() const noexcept;
+        [[nodiscard]] bool has_turn() const noexcept {
+            return shared_->turn_ && shared_->turn_->owner == this;
+        }
 
         std::shared_ptr<SuspectIsolation> shared_;
         std::chrono::milliseconds max_duration_;
@@ -84,23 +91,25 @@ public:
     };
 
 private:
-    void set_deadline(Time deadline, std::chrono::milliseconds max_duration) noexcept;
+    struct Turn {
+        enum class Use : std::uint8_t { claim, suspect, last_attempt };
+        const Member* owner;
+        Time until = Time::max();
+        Use use = Use::claim;
+    };
+
+    void begin(Time now, std::chrono::milliseconds max_duration) noexcept;
+    [[nodiscard]] Time last_attempt_runs_until() const noexcept;
     void finish_if_unused() noexcept;
-    void finish() noexcept;
 
     std::mutex mutex_; // guards all that follows
     std::vector<const Member*> members_;
+    std::optional<Turn> turn_;
     Time drain_until_{};  // until then, a turn waits for the jobs that were already running
     Time next_turn_by_{}; // unless a suspect runs by then, the other members claim again
     Time deadline_{};
-    bool has_given_up_ = false; // a member has claimed after the deadline
-    std::atomic<Time> unguarded_until_{};
-    struct Turn {
-        const Member* owner;
-        Time until = Time::max();
-        bool runs_suspect = false;
-    };
-    std::optional<Turn> turn_;
+    bool has_given_up_ = false;
+    std::atomic<Time> active_until_{}; // the end of the isolation, or of the period after giving up
 };
 
 } // namespace rowq::detail::consume

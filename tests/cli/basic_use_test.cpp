@@ -323,7 +323,9 @@ TEST_P(CliTest, init_is_idempotent_and_safe_to_run_concurrently) {
     EXPECT_EQ(run("rowq push x").status, 0);
     const auto print = run("rowq init --print --claim " + strategy_option());
     EXPECT_EQ(print.status, 0) << print.err;
-    EXPECT_TRUE(print.out.starts_with("CREATE TABLE IF NOT EXISTS")) << print.out;
+    EXPECT_TRUE(print.out.starts_with(
+        GetParam().server == Server::postgres ? "DO " : "CREATE TABLE IF NOT EXISTS"))
+        << print.out;
 }
 
 TEST_P(CliTest, large_payloads_reach_commands_whether_they_read_them_or_not) {

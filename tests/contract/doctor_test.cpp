@@ -587,6 +587,8 @@ TEST_P(DoctorOnPostgres, reports_tables_that_anonymous_roles_can_write) {
     EXPECT_FALSE(examine(admin).has("warning public_write_access"));
     session().run("CREATE POLICY everyone ON rowq_jobs USING (true)");
     EXPECT_TRUE(examine(admin).has("warning public_write_access", "[roles=anon]"));
+    session().run("DROP POLICY everyone ON rowq_jobs; GRANT TRUNCATE ON rowq_jobs TO PUBLIC");
+    EXPECT_TRUE(examine(admin).has("warning public_write_access", "[roles=PUBLIC]"));
 }
 
 TEST_P(DoctorOnMysql, reports_tables_that_anonymous_users_can_write) {

@@ -159,6 +159,18 @@ TEST_P(Relaying, finds_the_failing_topic_and_lets_only_its_jobs_wait) {
     EXPECT_TRUE(worker->health().ready);
 }
 
+TEST_P(Relaying, bounds_the_refusals_of_a_batch_of_forbidden_topics) {
+    for (int key = 0; key < 100; ++key) push(std::to_string(key), {"1"});
+    answer = [this](const relay::Message&) {
+        if (recorder->count(Event::Kind::settled) > 0) return Status::confirmed;
+        EXPECT_LE(rounds, 32);
+        throw relay::DestinationError("forbidden");
+    };
+    subscribe("{partition_key}").workers(1).max_attempts(1);
+    worker->start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 100));
+}
+
 TEST_P(Relaying, maps_columns_and_headers) {
     push(
         "a", {"1"},

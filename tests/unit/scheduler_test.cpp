@@ -101,7 +101,7 @@ TEST_F(SchedulerTest, runs_a_ready_job_before_it_prefetches_again) {
 
 TEST_F(SchedulerTest, does_not_starve_a_suspect_that_other_jobs_overtake) {
     start(3);
-    for (int i = 0; i < 3; ++i, now += 1min) {
+    for (int i = 0; i < 4; ++i) {
         claim({{2, true, 99}});
         EXPECT_EQ(perform_releases(), 1U);
         claim({{1}});
@@ -155,7 +155,7 @@ TEST_F(SchedulerTest, a_suspect_waits_for_the_jobs_of_other_queues_and_then_hold
     const auto suspect = run();
     now += 1min;
     EXPECT_FALSE(other.begin_claim(now));
-    other.request(now, now);
+    other.request(now);
     EXPECT_FALSE(other.begin_claim(now));
     finish(suspect);
     claim({{1}});
@@ -171,7 +171,7 @@ TEST_F(SchedulerTest, a_running_job_delays_the_suspect_of_another_queue) {
     claim({{1}});
     const auto task = run();
     SuspectIsolation::Member other(isolation, 2min);
-    other.request(now, now);
+    other.request(now);
     EXPECT_FALSE(other.begin_claim(now));
     finish(task);
     EXPECT_TRUE(other.begin_claim(now));
@@ -180,25 +180,68 @@ TEST_F(SchedulerTest, a_running_job_delays_the_suspect_of_another_queue) {
 TEST_F(SchedulerTest, claims_again_if_another_queue_does_not_use_its_turn) {
     start(3);
     SuspectIsolation::Member other(isolation, 2min);
-    other.request(now, now);
+    other.request(now);
     EXPECT_GT(scheduler->next_action_time(now), now);
     now += 15s;
     claim({{1}});
     EXPECT_EQ(perform_releases(), 0U);
 }
 
-TEST_F(SchedulerTest, only_a_last_attempt_extends_isolation) {
+TEST_F(SchedulerTest, a_late_turn_waits_for_the_jobs_that_have_started_meanwhile) {
     start(3);
+    SuspectIsolation::Member other(isolation, 2min);
+    claim({{2, true}});
+    perform_releases();
+    now += 1min;
+    other.set_busy_until(Scheduler::Time::max());
+    EXPECT_FALSE(claim({{2, true}}).isolated);
+    EXPECT_EQ(perform_releases(), 1U);
+    EXPECT_GT(scheduler->next_action_time(now), now);
+}
+
+TEST_F(SchedulerTest, isolates_a_suspect_again_after_a_long_pause) {
+    start(3);
+    for (int pauses = 0; pauses < 5; ++pauses, now += 5min) {
+        scheduler->set_terms({.open = false});
+        scheduler->set_terms({});
+        claim({{2, true, 99}});
+        EXPECT_EQ(perform_releases(), 1U);
+        EXPECT_TRUE(scheduler->isolating(now));
+    }
+}
+
+TEST_F(SchedulerTest, gives_up_isolation_only_if_a_suspect_remains_at_the_deadline) {
+    start(3);
+    for (const bool remains : {false, true}) {
+        claim({{2, true}});
+        EXPECT_EQ(perform_releases(), 1U);
+        claim({{2, true}});
+        const auto task = run();
+        now += 2min;
+        finish(task);
+        claim({{2, remains}});
+        finish(run());
+    }
+    claim({{2, true}});
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, starts_only_ordinary_jobs_beside_a_long_last_attempt) {
+    using enum SuspectIsolation::ClaimMode;
+    start(3);
+    SuspectIsolation::Member other(isolation, 2min);
     claim({{3, true}});
     perform_releases();
-    for (const int attempt : {3, 3, 3, 2}) {
-        EXPECT_TRUE(claim({{attempt, true}}).isolated);
-        const auto task = run();
-        now += 90s;
-        finish(task);
-    }
-    EXPECT_FALSE(claim({{2, true}, {2, true}}).isolated);
-    EXPECT_EQ(perform_releases(), 0U);
+    claim({{3, true}});
+    const auto task = run();
+    EXPECT_FALSE(other.begin_claim(now));
+    now += 30min;
+    EXPECT_EQ(other.begin_claim(now), guarded);
+    other.request(now);
+    now += 20min;
+    EXPECT_FALSE(other.begin_claim(now));
+    finish(task);
+    EXPECT_EQ(other.begin_claim(now), isolated);
 }
 
 TEST_F(SchedulerTest, keeps_isolating_while_a_limit_holds_claims_back) {

@@ -72,12 +72,14 @@ std::string detect_pool_mode(PGconn* connection, Deadline deadline, PgShared& sh
     if (shared.url.pool_mode() != PoolMode::unknown || shared.pools_transactions()) return {};
     const auto pid = run_simple_query(connection, "VALUES (pg_backend_pid())", deadline);
     if (pid.kind == SimpleQueryResult::Kind::none) return pid.failure;
+    if (pid.kind == SimpleQueryResult::Kind::statement_error)
+        return pid.failure +
+               "; to skip this test for a pooler, set pool_mode in the connection URL";
     const bool is_direct = pid.value == std::to_string(PQbackendPID(connection));
     auto known = PoolMode::unknown;
     shared.pool_mode.compare_exchange_strong(
         known, is_direct ? PoolMode::session : PoolMode::transaction);
     if (is_direct || known != PoolMode::session) return {};
-    if (!pid.failure.empty()) return pid.failure;
     // Running subscriptions may rely on their sessions, so the mode cannot change any more.
     return "this connection goes through a pooler, but earlier ones were direct: add "
            "pool_mode=transaction or pool_mode=session to the connection URL, and restart";

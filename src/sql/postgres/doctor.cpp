@@ -84,6 +84,7 @@ Probe pg_shadowed_table(const TableSql& t) {
 
 // The roles that Supabase, Neon and PostgREST's tutorial give to requests from the internet. Anyone
 // who signs up becomes `authenticated`. Row-level security closes a table unless a policy opens it.
+// It does not cover TRUNCATE, but the HTTP APIs cannot send that.
 Probe pg_public_write_access(const TableSql& t) {
     const auto may_write = [](std::string_view role) {
         return fmt::format(
@@ -97,14 +98,15 @@ Probe pg_public_write_access(const TableSql& t) {
                 count(DISTINCT c.oid) AS table_count,
                 string_agg(DISTINCT '; REVOKE ' || CAST(m.roleid AS regrole) || ' FROM ' || r.shown, '') AS memberships
          FROM pg_class c
-         CROSS JOIN (SELECT oid, rolname, CAST(rolname AS text) FROM pg_roles
+         CROSS JOIN (SELECT oid, rolname, CAST(rolname AS text), rolcanlogin FROM pg_roles
                      WHERE rolname IN ('anon', 'anonymous', 'authenticated', 'web_anon')
-                     UNION ALL SELECT NULL, 'public', 'PUBLIC') AS r(id, name, shown)
+                     UNION ALL SELECT NULL, 'public', 'PUBLIC', true) AS r(id, name, shown, can_log_in)
          LEFT JOIN pg_auth_members m ON m.member = r.id AND {group_may_write} AND NOT {all_may_write}
          WHERE (c.oid = {job_table} OR relname IN ({names}) AND relnamespace =
                     (SELECT relnamespace FROM pg_class WHERE oid = to_regclass({name})))
            AND has_schema_privilege(r.name, relnamespace, 'USAGE') AND {role_may_write}
-           AND (NOT relrowsecurity OR EXISTS (
+           AND (NOT relrowsecurity
+                OR r.can_log_in AND has_table_privilege(r.name, c.oid, 'TRUNCATE') OR EXISTS (
                 SELECT 1 FROM pg_policy, unnest(polroles) AS policy_role
                 WHERE polrelid = c.oid AND polpermissive AND polcmd <> 'r'
                   AND (policy_role = 0 OR pg_has_role(r.id, policy_role, 'USAGE'))))

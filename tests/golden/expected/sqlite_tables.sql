@@ -75,14 +75,14 @@ SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND
     cid;
 
 -- the indexes of jobs
-SELECT l.name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT substr(flat,
-    instr(upper(flat), ' WHERE ') + 7) FROM (SELECT replace(replace(replace(s.sql, char(9), ' '),
-    char(10), ' '), char(13), ' ') AS flat FROM sqlite_master s WHERE s.type = 'index' AND s.name =
-    l.name)) END FROM pragma_index_list('jobs') l JOIN pragma_index_xinfo(l.name) x ON x.key = 1
-    UNION ALL SELECT '(rowid)', 0, COALESCE((SELECT name FROM pragma_table_xinfo('jobs') WHERE (pk =
-    1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0)
-    = 1)), 'rowid'), 0, NULL FROM pragma_table_list('jobs') WHERE schema = 'main' AND type = 'table'
-    AND NOT wr ORDER BY 1, 2;
+SELECT l.name AS index_name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT
+    substr(flat, instr(upper(flat), ' WHERE ') + 7) FROM (SELECT replace(replace(replace(s.sql,
+    char(9), ' '), char(10), ' '), char(13), ' ') AS flat FROM sqlite_master s WHERE s.type =
+    'index' AND s.name = l.name)) END FROM pragma_index_list('jobs') l JOIN
+    pragma_index_xinfo(l.name) x ON x.key = 1 UNION ALL SELECT '(rowid)', 0, COALESCE((SELECT name
+    FROM pragma_table_xinfo('jobs') WHERE (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)
+    FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)), 'rowid'), 0, NULL FROM
+    pragma_table_list('jobs') WHERE schema = 'main' AND type = 'table' AND NOT wr ORDER BY 1, 2;
 
 -- the columns of main.It's "mine"
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)
@@ -92,10 +92,10 @@ SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND
     "mine"', 'main') WHERE hidden <> 1 ORDER BY cid;
 
 -- the indexes of main.It's "mine"
-SELECT l.name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT substr(flat,
-    instr(upper(flat), ' WHERE ') + 7) FROM (SELECT replace(replace(replace(s.sql, char(9), ' '),
-    char(10), ' '), char(13), ' ') AS flat FROM "main".sqlite_master s WHERE s.type = 'index' AND
-    s.name = l.name)) END FROM pragma_index_list('It''s "mine"', 'main') l JOIN
+SELECT l.name AS index_name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT
+    substr(flat, instr(upper(flat), ' WHERE ') + 7) FROM (SELECT replace(replace(replace(s.sql,
+    char(9), ' '), char(10), ' '), char(13), ' ') AS flat FROM "main".sqlite_master s WHERE s.type =
+    'index' AND s.name = l.name)) END FROM pragma_index_list('It''s "mine"', 'main') l JOIN
     pragma_index_xinfo(l.name, 'main') x ON x.key = 1 UNION ALL SELECT '(rowid)', 0,
     COALESCE((SELECT name FROM pragma_table_xinfo('It''s "mine"', 'main') WHERE (pk = 1 AND
     upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('It''s "mine"', 'main')

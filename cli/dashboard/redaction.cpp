@@ -99,12 +99,12 @@ void hide_handler_output(json& object, std::string_view name, bool hides_keys) {
     if (hides_keys && type != "job" && type != "group") hide("name");
 }
 
-// True for a key that gives only a position, such as "0", "_1" or "arg2".
+// True for a key that gives only a position, such as "0", "_1", "arg2" or "Item3".
 bool is_position_key(std::string_view key) {
     auto name = folded_name(key);
     name.erase(name.find_last_not_of("0123456789") + 1);
     return name.empty() || name == "arg" || name == "argument" || name == "param" ||
-           name == "parameter";
+           name == "parameter" || ((name == "p" || name == "item") && name.size() < key.size());
 }
 
 // True for a key under which job libraries store the arguments of a call.

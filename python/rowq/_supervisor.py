@@ -6,7 +6,9 @@ sends its status as lines of JSON, and receives the numbers of signals.
 
 import contextlib
 import json
+import logging
 import os
+import queue
 import re
 import signal
 import socket
@@ -34,6 +36,35 @@ STARTING: Status = {
 _TICK = 0.05
 _EXIT_TIME = 15  # seconds in which a process must exit once its jobs have ended
 _MAX_SILENCE = 60  # seconds without a status, which needs no GIL, until it counts as hung
+
+
+class _LogThread(threading.Thread):
+    """Passes the supervisor's log to its handlers, which block while nobody reads the output."""
+
+    _MAX_BACKLOG = 1_000  # records; further ones are dropped
+    _FLUSH_TIME = 2  # seconds, as in the CLI
+
+    def __init__(self) -> None:
+        super().__init__(daemon=True)
+        self._records: queue.SimpleQueue[logging.LogRecord | None] = queue.SimpleQueue()
+        logger.addFilter(self._divert)
+        self.start()
+
+    def run(self) -> None:
+        while record := self._records.get():
+            logger.callHandlers(record)
+
+    def finish(self) -> bool:
+        """Returns false if a handler is still blocked."""
+        logger.removeFilter(self._divert)
+        self._records.put(None)
+        self.join(self._FLUSH_TIME)
+        return not self.is_alive()
+
+    def _divert(self, record: logging.LogRecord) -> bool:
+        if self._records.qsize() < self._MAX_BACKLOG:
+            self._records.put(record)
+        return False
 
 
 class _Process:
@@ -104,6 +135,7 @@ class Supervisor:
         self._exit_status = 0
 
     def run(self) -> int:
+        log = _LogThread()
         signals: list[int] = []
         for number in STOP_SIGNALS:
             signal.signal(number, lambda received, _: signals.append(received))
@@ -120,6 +152,8 @@ class Supervisor:
                 for process in self._processes():
                     process.kill()
             time.sleep(_TICK)
+        if not log.finish():
+            os._exit(self._exit_status)  # a normal exit would wait for the handler
         return self._exit_status
 
     def status(self) -> Status:

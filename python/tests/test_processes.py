@@ -4,12 +4,13 @@ import os
 import random
 import re
 import signal
+import subprocess
 from pathlib import Path
 
 import httpx
 import pytest
 
-from conftest import SOON, command, eventually, on
+from conftest import BIN, SOON, command, eventually, on
 
 FAST = ("--poll-interval", "50ms")
 
@@ -65,6 +66,18 @@ def test_a_faulty_task_costs_its_process_and_no_attempt_of_another_job(work, pus
     eventually(lambda: is_gone(first))
     Path("go").touch()
     innocent.result(SOON)
+
+
+def test_sigterm_stops_the_supervisor_although_nobody_reads_its_log(work, push):
+    push("fill_stderr")
+    worker = [BIN / "rowq-worker", "worker_tasks", "--grace", "0.1"]
+    with subprocess.Popen(worker, stderr=subprocess.PIPE) as process:
+        try:
+            eventually(runs)
+            process.terminate()
+            process.wait(SOON)
+        finally:
+            process.kill()
 
 
 @pytest.mark.parametrize("fault", ["block_loop", "backtrack"])

@@ -20,6 +20,17 @@ def note(name):
         runs.write(f"{name} {os.getpid()} {rowq.current_job().attempt}\n")
 
 
+@app.task(kind="fill_stderr")
+def fill_stderr():
+    pipe = os.open("/proc/self/fd/2", os.O_WRONLY | os.O_NONBLOCK)
+    time.sleep(0.5)  # the job's work, during which the supervisor learns that its process runs
+    try:
+        while True:
+            os.write(pipe, b"x")
+    except BlockingIOError:
+        note("full")
+
+
 @app.task(kind="nothing")
 def nothing():
     pass

@@ -52,6 +52,13 @@ public:
     [[nodiscard]] bool protects_last_attempt(int attempt) const noexcept {
         return config_.has_crash_marker && attempt >= 3 && is_last_attempt(attempt);
     }
+    // The lowest such attempt. It replaces suspect_threshold() after isolation has given up.
+    [[nodiscard]] std::optional<int> last_attempt_threshold() const noexcept {
+        for (const int limit : config_.attempt_limits) {
+            if (protects_last_attempt(limit)) return limit;
+        }
+        return std::nullopt;
+    }
 
 private:
     Config config_;

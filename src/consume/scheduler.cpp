@@ -24,6 +24,9 @@ constexpr std::chrono::seconds max_settlement_wait{1};
 // How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
 constexpr std::chrono::seconds max_slot_reservation{3};
 
+// How often a suspect may miss its turn before it runs beside other jobs.
+constexpr int max_missed_turns = 3;
+
 constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
 
 } // namespace
@@ -185,12 +188,18 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
     }
     ++(chained ? chained_claims_ : claims_);
     report_activity();
+    auto threshold = poison_.suspect_threshold(now);
+    if (mode == unguarded)
+        threshold = released_suspect_.missed_turns < max_missed_turns
+                        ? poison_.last_attempt_threshold()
+                        : std::nullopt;
     constexpr std::chrono::microseconds no_wait{0};
     return Claim{
         .limit = limit,
         .chained = chained,
         .isolated = mode == isolated,
-        .suspect_threshold = mode == unguarded ? std::nullopt : poison_.suspect_threshold(now),
+        .unguarded = mode == unguarded,
+        .suspect_threshold = threshold,
         .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
@@ -287,12 +296,17 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
         return jobs.size();
     }
     if (claim.isolated) {
-        released_suspect_.times_overtaken =
-            jobs.empty() ? 0 : released_suspect_.times_overtaken + 1;
+        released_suspect_.missed_turns = jobs.empty() ? 0 : released_suspect_.missed_turns + 1;
         isolation_.end_turn();
         isolation_.withdraw();
-    } else if (!claim.suspect_threshold) {
-        if (find_suspect(poison_.suspect_threshold(now)) != jobs.end()) isolation_.give_up(now);
+    } else if (claim.unguarded) {
+        if (suspect != jobs.end()) {
+            ++released_suspect_.missed_turns; // if it was released before, its turn came too late
+            isolation_.restart(now);
+        } else if (find_suspect(poison_.suspect_threshold(now)) != jobs.end()) {
+            released_suspect_ = {};
+            isolation_.give_up(now);
+        }
         isolation_.withdraw();
     }
     const bool others_are_isolated = isolating(now);
@@ -303,11 +317,10 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
 // An isolated claim takes one job, which need not be the suspect. If more urgent jobs keep coming
 // first, the suspect runs beside them rather than never.
 void Scheduler::request_isolation(const ScheduledJob& suspect, Time now) {
-    constexpr int max_times_overtaken = 3;
     if (released_suspect_.id != suspect.id() || released_suspect_.attempt != suspect.attempt())
         released_suspect_ = {suspect.id(), suspect.attempt()};
     isolation_.request(now);
-    if (released_suspect_.times_overtaken >= max_times_overtaken) isolation_.give_up(now);
+    if (released_suspect_.missed_turns >= max_missed_turns) isolation_.give_up(now);
 }
 
 // Queues up to `limit` claimed jobs and returns how many. Stops at a job that cannot start at once

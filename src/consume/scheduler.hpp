@@ -63,8 +63,9 @@ public:
     // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
     struct Claim {
         std::size_t limit = 1;
-        bool chained = false;  // shares its round trip with a settlement
-        bool isolated = false; // it has the turn of SuspectIsolation, so a suspect may run
+        bool chained = false;   // shares its round trip with a settlement
+        bool isolated = false;  // it has the turn of SuspectIsolation, so a suspect may run
+        bool unguarded = false; // the deadline of SuspectIsolation has passed
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
         std::chrono::microseconds max_wait =
             {}; // not zero: its jobs may wait this long, and no longer
@@ -246,7 +247,7 @@ private:
     struct ReleasedSuspect { // the latest for which isolation was requested
         Id id = {};
         int attempt = 0;
-        int times_overtaken = 0;
+        int missed_turns = 0;
     };
     ReleasedSuspect released_suspect_;
     const ScheduledJob* isolated_job_ = nullptr; // the suspect that has the turn

@@ -62,6 +62,12 @@ void SuspectIsolation::Member::give_up(Time now) {
     all.has_given_up_ = true;
 }
 
+void SuspectIsolation::Member::restart(Time now) {
+    auto& all = *shared_;
+    const std::lock_guard lock(all.mutex_);
+    if (now >= std::max(all.deadline_, all.last_attempt_runs_until())) all.active_until_ = Time{};
+}
+
 void SuspectIsolation::Member::withdraw() {
     if (!has_request_) return;
     const std::lock_guard lock(shared_->mutex_);

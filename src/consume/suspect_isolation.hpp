@@ -34,7 +34,7 @@ public:
     enum class ClaimMode : std::uint8_t {
         guarded,   // release any suspect, and request isolation
         isolated,  // the member has the turn: claim one job, which may be a suspect
-        unguarded, // the deadline has passed: treat suspects as ordinary jobs
+        unguarded, // the deadline has passed: release only suspects on their last attempt
     };
 
     // One scheduler's part. Different members may be used concurrently, but each by only one thread
@@ -65,6 +65,8 @@ public:
         // Call if a suspect cannot be isolated: an unguarded claim has found it, or other jobs keep
         // overtaking it.
         void give_up(Time now);
+        // Call before request() if an unguarded claim has found a suspect on its last attempt.
+        void restart(Time now);
 
         // The isolated claim has found a suspect.
         void suspect_starts(bool is_last_attempt, Time now);

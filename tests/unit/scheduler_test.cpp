@@ -226,6 +226,28 @@ TEST_F(SchedulerTest, gives_up_isolation_only_if_a_suspect_remains_at_the_deadli
     EXPECT_EQ(perform_releases(), 0U);
 }
 
+TEST_F(SchedulerTest, isolates_a_last_attempt_after_giving_up_on_other_suspects) {
+    start(3);
+    claim({{2, true}});
+    perform_releases();
+    now += 2min;
+    claim({{2, true}});
+    finish(run());
+    claim({{3, true}});
+    ASSERT_EQ(perform_releases(), 1U);
+    EXPECT_TRUE(claim({{3, true}}).isolated);
+}
+
+TEST_F(SchedulerTest, runs_a_last_attempt_although_every_claim_comes_too_late) {
+    start(3);
+    int claims = 0;
+    do {
+        ASSERT_LT(claims++, 5);
+        now += 1h;
+        claim({{3, true, 99}});
+    } while (perform_releases() > 0);
+}
+
 TEST_F(SchedulerTest, starts_only_ordinary_jobs_beside_a_long_last_attempt) {
     using enum SuspectIsolation::ClaimMode;
     start(3);

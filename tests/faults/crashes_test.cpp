@@ -1,13 +1,25 @@
 // Tests worker processes that are killed, suspended or crash with jobs in flight.
 #include "support/workers.hpp"
 
+#include <sys/wait.h>
+
 #include <algorithm>
 
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Crashes : public FaultTest {};
+class Crashes : public FaultTest {
+protected:
+    // A worker that is frozen with SQLite's write lock would block everyone else.
+    void freeze(const Worker& worker) {
+        if (sqlite()) session().run("BEGIN IMMEDIATE");
+        worker.signal(SIGSTOP);
+        siginfo_t stopped{};
+        waitid(P_PID, static_cast<id_t>(worker.pid()), &stopped, WSTOPPED | WEXITED | WNOWAIT);
+        if (sqlite()) session().run("COMMIT");
+    }
+};
 
 ROWQ_EVERY_CASE(Crashes);
 
@@ -181,7 +193,7 @@ TEST_P(CrashesWithLeases, suspended_worker_cannot_ack_after_takeover) {
     const auto sleeper = start({{"workers", "5"}, {"until", gate_file()}, {"lease_ms", "3000"}});
     ASSERT_TRUE(eventually_running(*sleeper, 5));
     const auto stopped_at = monotonic_ns();
-    sleeper->signal(SIGSTOP);
+    freeze(*sleeper);
     const auto other = start({{"workers", "5"}, {"lease_ms", "3000"}});
     open_gate(); // both processes share the gate
     ASSERT_TRUE(eventually_empty());
@@ -207,7 +219,7 @@ TEST_P(CrashesWithLeases, suspended_worker_loses_its_fifo_group) {
     const auto sleeper = start(arguments);
     ASSERT_TRUE(eventually_running(*sleeper, 1));
     const auto stopped_at = monotonic_ns();
-    sleeper->signal(SIGSTOP);
+    freeze(*sleeper);
     push({.id = 2, .priority = -1});
     const auto other = start(arguments);
     ASSERT_TRUE(eventually_running(*other, 1));
@@ -237,7 +249,7 @@ TEST_P(CrashesWithoutLeases, suspended_worker_keeps_its_locks) {
     insert_range(session(), 1, 3);
     const auto sleeper = start({{"workers", "3"}, {"until", gate_file()}});
     ASSERT_TRUE(eventually_running(*sleeper, 3));
-    sleeper->signal(SIGSTOP);
+    freeze(*sleeper);
     const auto other = start({{"workers", "3"}});
     insert_range(session(), 4, 6);
     ASSERT_TRUE(eventually([&] { return history().count("settled") == 3; }));

@@ -1,6 +1,6 @@
 # Compiler settings for all targets. Users of rowq::rowq inherit only the language level.
 
-# Compiling each file alone takes five times as long. This does not affect a parent project's targets.
+# Compiling each file alone takes several times as long. This does not affect a parent project's targets.
 if(NOT DEFINED CMAKE_UNITY_BUILD)
     set(CMAKE_UNITY_BUILD ON)
 endif()

@@ -44,7 +44,8 @@ struct LogLine {
 [[nodiscard]] ROWQ_API std::string format_log_line(
     LogFormat format, Timestamp time, const LogLine& line);
 
-/// Writes the line to standard error with the current time. Ignores failures.
+/// Writes the line to standard error with the current time. Ignores failures. If the stream stays
+/// full for 2 s, lines are dropped until it has room again, and then a warning gives their number.
 ROWQ_API void write_log(LogFormat format, const LogLine& line) noexcept;
 
 } // namespace rowq

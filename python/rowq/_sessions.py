@@ -145,7 +145,11 @@ def _plain_cursor(raw: Any) -> Any:
     """Returns a cursor whose rows are tuples, whatever the connection's default is."""
     match client := _client_of(raw):
         case "psycopg":
-            return raw.cursor(row_factory=sys.modules["psycopg.rows"].tuple_row)
+            psycopg = sys.modules["psycopg"]
+            factory = raw.cursor_factory
+            if any(base.__name__.endswith("RawCursor") for base in factory.__mro__):  # wants $1
+                factory = psycopg.AsyncCursor if _is_async(raw) else psycopg.Cursor
+            return factory(raw, row_factory=psycopg.rows.tuple_row)
         case "psycopg2":
             return raw.cursor(cursor_factory=sys.modules["psycopg2.extensions"].cursor)
         case "pymysql" | "MySQLdb":

@@ -82,6 +82,10 @@ async def connected(url, driver, autocommit=False):
         connection = await ready(
             kind.connect(url, autocommit=autocommit, row_factory=psycopg.rows.dict_row)
         )
+        if autocommit:
+            connection.cursor_factory = (
+                psycopg.AsyncRawCursor if "async" in driver else psycopg.RawCursor
+            )
     try:
         yield connection
     finally:
@@ -168,7 +172,8 @@ def test_autocommit(app, url, driver):
 
 async def select(connection, driver, sql, *values):
     """Runs a statement of the application, whose client escapes or binds the values."""
-    sql = sql.replace("%s", "?" if "sqlite" in driver else "$1" if "asyncpg" in driver else "%s")
+    numbered = "asyncpg" in driver or "RawCursor" in str(getattr(connection, "cursor_factory", ""))
+    sql = sql.replace("%s", "?" if "sqlite" in driver else "$1" if numbered else "%s")
     if "+" in driver:
         result = await ready(connection.exec_driver_sql(sql, values))
         rows = result.mappings() if result.returns_rows else []

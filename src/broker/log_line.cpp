@@ -6,9 +6,13 @@
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
+#include <poll.h>
 
 #include <array>
+#include <atomic>
+#include <cerrno>
 #include <chrono>
+#include <climits>
 #include <cstdio>
 #include <memory>
 #include <string_view>
@@ -176,6 +180,27 @@ std::string json_log_line(Timestamp time, const LogLine& line) {
         detail::join_json_object(members)); // JSON allows DEL and C1 controls in strings
 }
 
+// A blocked write would hold up its worker, and with it Broker::stop(). A writable pipe takes
+// PIPE_BUF bytes without blocking. Returns false if standard error stays full for `patience`.
+bool write_unless_full(std::string_view text, std::chrono::milliseconds patience) {
+    const auto has_room = [&] {
+        pollfd stream{fileno(stderr), POLLOUT, 0};
+        int ready = 0;
+        do ready = poll(&stream, 1, static_cast<int>(patience.count()));
+        while (ready < 0 && errno == EINTR);
+        return ready != 0;
+    };
+    if (!has_room()) return false; // a blocked thread of the application may hold the lock
+    flockfile(stderr);
+    while (!text.empty() && has_room()) {
+        const auto part = text.substr(0, PIPE_BUF);
+        static_cast<void>(std::fwrite(part.data(), 1, part.size(), stderr));
+        text.remove_prefix(part.size());
+    }
+    funlockfile(stderr);
+    return text.empty();
+}
+
 } // namespace
 
 LogLevel log_level_of(const Event& event) noexcept {
@@ -211,8 +236,17 @@ std::string format_log_line(LogFormat format, Timestamp time, const LogLine& lin
 }
 
 void write_log(LogFormat format, const LogLine& line) noexcept try {
-    const auto text = format_log_line(format, Clock().now(), line) + '\n';
-    static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr)); // one write per line
+    static std::atomic<std::uint64_t> dropped = 0;
+    const auto now = Clock().now();
+    const auto earlier = dropped.exchange(0);
+    std::string text;
+    if (earlier > 0) { // the first newline ends a line that was cut off
+        const auto notice =
+            fmt::format("{} log lines were dropped, because nobody read standard error", earlier);
+        text = '\n' + format_log_line(format, now, {LogLevel::warning, notice}) + '\n';
+    }
+    text += format_log_line(format, now, line) + '\n';
+    if (!write_unless_full(text, std::chrono::seconds(earlier > 0 ? 0 : 2))) dropped += earlier + 1;
 } catch (...) {
     return; // a logging failure must not stop job processing
 }

@@ -566,7 +566,8 @@ TEST_P(DoctorOnPostgres, reports_a_table_that_hides_another) {
 }
 
 TEST_P(DoctorOnPostgres, reports_tables_that_anonymous_roles_can_write) {
-    for (const char* role : {"anon", "anon_group ROLE anon"}) // roles outlive the test's database
+    for (const char* role :
+         {"anon", "anon_group ROLE anon", "granter"}) // they outlive the database
         session().run(fmt::format(
             "DO $$BEGIN CREATE ROLE {}; EXCEPTION WHEN duplicate_object OR unique_violation"
             " THEN NULL; END$$",
@@ -577,7 +578,10 @@ TEST_P(DoctorOnPostgres, reports_tables_that_anonymous_roles_can_write) {
     EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "REVOKE ALL ON"));
     for (const char* grant :
          {"SELECT 1", "GRANT UPDATE (queue) ON rowq_pauses TO PUBLIC",
-          "GRANT anon_group TO anon; GRANT DELETE ON rowq_jobs TO anon_group"}) {
+          "GRANT anon_group TO anon; GRANT DELETE ON rowq_jobs TO anon_group",
+          "GRANT ALL ON rowq_jobs, rowq_pauses TO granter WITH GRANT OPTION; SET ROLE granter;"
+          "GRANT INSERT ON rowq_jobs TO anon; GRANT UPDATE (queue) ON rowq_pauses TO PUBLIC;"
+          "RESET ROLE"}) {
         session().run(grant);
         session().run(examine(admin).fix_of("public_write_access"));
         EXPECT_EQ(examine(admin).own_problems(), "") << grant;

@@ -4,7 +4,9 @@
 #include <rowq/log.hpp>
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <array>
 #include <chrono>
 #include <string>
 
@@ -49,6 +51,23 @@ TEST(LogLines, contain_no_control_characters_or_invalid_bytes) {
     const auto json = logged_as(LogFormat::json, event);
     EXPECT_TRUE(detail::is_valid_json(json)) << json;
     EXPECT_EQ(json.find_first_of("\x1b\x9b\xff\r\n"), std::string::npos) << json;
+}
+
+TEST(LogLines, are_dropped_and_counted_while_nobody_reads_standard_error) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(pipe(ends.data()), 0);
+    const int original = dup(STDERR_FILENO);
+    dup2(ends[1], STDERR_FILENO);
+    for (int i = 0; i < 1'000; ++i)
+        write_log(LogFormat::text, {.message = std::string(10'000, 'x')});
+    std::string text(2'000'000, '\0');
+    EXPECT_GT(read(ends[0], text.data(), text.size()), 0);
+    write_log(LogFormat::text, {.message = "later"});
+    text.resize(static_cast<std::size_t>(read(ends[0], text.data(), text.size())));
+    dup2(original, STDERR_FILENO);
+    for (const int one : {original, ends[0], ends[1]}) close(one);
+    EXPECT_NE(text.find("log lines were dropped"), std::string::npos) << text;
+    EXPECT_TRUE(text.ends_with("rowq: later\n")) << text;
 }
 
 }} // namespace rowq::test

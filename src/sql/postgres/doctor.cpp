@@ -85,6 +85,7 @@ Probe pg_shadowed_table(const TableSql& t) {
 // The roles that Supabase, Neon and PostgREST's tutorial give to requests from the internet. Anyone
 // who signs up becomes `authenticated`. Row-level security closes a table unless a policy opens it.
 // It does not cover TRUNCATE, but the HTTP APIs cannot send that.
+// The owner's REVOKE leaves the grants of other roles in place, so the fix revokes those in their name.
 Probe pg_public_write_access(const TableSql& t) {
     const auto may_write = [](std::string_view role) {
         return fmt::format(
@@ -96,12 +97,18 @@ Probe pg_public_write_access(const TableSql& t) {
         (SELECT string_agg(DISTINCT r.shown, ', ') AS roles,
                 string_agg(DISTINCT format('%s.%I', CAST(relnamespace AS regnamespace), relname), ', ') AS tables,
                 count(DISTINCT c.oid) AS table_count,
-                string_agg(DISTINCT '; REVOKE ' || CAST(m.roleid AS regrole) || ' FROM ' || r.shown, '') AS memberships
+                string_agg(DISTINCT '; REVOKE ' || CAST(m.roleid AS regrole) || ' FROM ' || r.shown, '') AS memberships,
+                string_agg(DISTINCT '; SET ROLE ' || CAST(g.grantor AS regrole) || '; REVOKE ALL ON '
+                    || CAST(relnamespace AS regnamespace) || '.' || quote_ident(relname)
+                    || ' FROM ' || r.shown || '; RESET ROLE', '') AS other_grants
          FROM pg_class c
          CROSS JOIN (SELECT oid, rolname, CAST(rolname AS text), rolcanlogin FROM pg_roles
                      WHERE rolname IN ('anon', 'anonymous', 'authenticated', 'web_anon')
                      UNION ALL SELECT NULL, 'public', 'PUBLIC', true) AS r(id, name, shown, can_log_in)
          LEFT JOIN pg_auth_members m ON m.member = r.id AND {group_may_write} AND NOT {all_may_write}
+         LEFT JOIN LATERAL (SELECT (aclexplode(relacl)).* UNION ALL
+                            SELECT (aclexplode(attacl)).* FROM pg_attribute WHERE attrelid = c.oid) AS g
+                ON g.grantee = coalesce(r.id, 0) AND g.grantor <> relowner
          WHERE (c.oid = {job_table} OR relname IN ({names}) AND relnamespace =
                     (SELECT relnamespace FROM pg_class WHERE oid = to_regclass({name})))
            AND has_schema_privilege(r.name, relnamespace, 'USAGE') AND {role_may_write}
@@ -116,7 +123,7 @@ Probe pg_public_write_access(const TableSql& t) {
         .message = "every user or an anonymous role can write rowq's tables, and so can add, "
                    "change or delete jobs",
         .facts = {{"roles", "roles"}, {"tables", "table_count"}},
-        .fix = "format('REVOKE ALL ON %s FROM %s%s', tables, roles, memberships)",
+        .fix = "format('REVOKE ALL ON %s FROM %s%s%s', tables, roles, memberships, other_grants)",
         .from = fmt::format(
             fmt::runtime(open_tables), fmt::arg("job_table", any_relation(t)),
             fmt::arg("name", literal(t.name)),

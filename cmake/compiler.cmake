@@ -94,7 +94,7 @@ function(rowq_unity_by_folder target root)
             set(folder workflow)
         endif()
         if(ROWQ_LARGE_UNITS)   # two folders that share a namespace must not share a unit
-            string(REGEX REPLACE "^(base|table|sql|db|query|preflight)$" "0" folder ${folder})
+            string(REGEX REPLACE "^(base|table|lifecycle|sql|db|query|preflight)$" "0" folder ${folder})
             string(REGEX REPLACE "^(.*/postgres|claim|notify)$" "1" folder ${folder})
             string(REGEX REPLACE "^(.*/mysql|.*/doctor|control|consume|broker)$" "2" folder ${folder})
             string(REGEX REPLACE "^(.*/sqlite|admission|publish|cron|admin|testing)$" "3" folder ${folder})

@@ -108,10 +108,17 @@ public:
 
     /// True if the job was pushed with PushOptions::keep_result or into a group.
     [[nodiscard]] ROWQ_API bool keeps_result() const noexcept;
+    /// True if the push has asked for the result. The member of a job group keeps its result without
+    /// that, but does not fail if the result cannot be kept.
+    [[nodiscard]] ROWQ_API bool requires_result() const noexcept;
+    /// Says that the job has produced a result that cannot be kept. If the job is acked, readers of
+    /// the result get `reason` as JobResult::error. Does nothing unless keeps_result().
+    /// @throws JobFailure with `reason` and the outcome dead_letter() if requires_result().
+    ROWQ_API void omit_result(std::string_view reason) const;
     /// Sets the result that commits with the job's ack, as returning it from the handler does.
     /// Does nothing unless keeps_result().
     /// @param value Text, or a type with a DefaultCodec.
-    /// @throws JobFailure with the outcome dead_letter() if it is encoded as more than 1 MiB.
+    /// @throws JobFailure as omit_result(), which it calls if the value is encoded as more than 1 MiB.
     template <class T>
     void set_result(const T& value) const {
         if (keeps_result()) set_encoded_result(detail::encoded_bytes(value));

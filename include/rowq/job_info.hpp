@@ -31,21 +31,22 @@ enum class JobState : std::uint8_t {
     dead,    ///< failed for good; a redrive revives it
     /// Ended by an operator. Needs a dead state, and an `errors` or `last_error` column.
     cancelled,
-    other, ///< has a status that the table description does not name
+    expired, ///< did not start by its deadline; needs the same columns as `cancelled`
+    other,   ///< has a status that the table description does not name
 };
 
 /// The states that Admin::stats() counts.
 inline constexpr std::array counted_states{
-    JobState::due,      JobState::deferred, JobState::scheduled,
-    JobState::retrying, JobState::waiting,  JobState::running,
-    JobState::done,     JobState::dead,     JobState::cancelled};
+    JobState::due,       JobState::deferred, JobState::scheduled, JobState::retrying,
+    JobState::waiting,   JobState::running,  JobState::done,      JobState::dead,
+    JobState::cancelled, JobState::expired};
 
 /// True for due, deferred, scheduled, retrying and waiting jobs.
 [[nodiscard]] constexpr bool is_queued(JobState state) noexcept {
     return state < JobState::running;
 }
 
-/// True for done, dead and cancelled jobs.
+/// True for done, dead, cancelled and expired jobs.
 [[nodiscard]] constexpr bool is_finished(JobState state) noexcept {
     return state > JobState::running && state != JobState::other;
 }
@@ -55,8 +56,9 @@ inline constexpr std::array counted_states{
 /// The reverse of to_string(). Empty for an unknown name.
 [[nodiscard]] ROWQ_API std::optional<JobState> parse_job_state(std::string_view name) noexcept;
 
-/// The error that a cancelled job records.
-inline constexpr std::string_view cancelled_message = "cancelled by an operator";
+/// True for the errors that rowq records when a job is cancelled or expires. They contain no data of
+/// the job, and no handler can record them.
+[[nodiscard]] ROWQ_API bool is_reserved_error(std::string_view error) noexcept;
 
 /// An entry of a job's failure history. Fields that the stored entry lacks are empty.
 struct RecordedFailure {
@@ -148,6 +150,7 @@ struct QueueStats {
     Count done = {};                          ///< finished jobs, if the table keeps them
     Count dead = {};                          ///< jobs that have failed for good
     Count cancelled = {};                     ///< jobs that an operator has cancelled
+    Count expired = {};                       ///< jobs that did not start by their deadline
     std::optional<Timestamp> oldest_due = {}; ///< since when the oldest due job has been due
     bool paused = false;                      ///< the queue or its whole table is paused
     /// The concurrent handlers that live processes provide. Empty without control tables.

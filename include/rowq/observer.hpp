@@ -57,6 +57,7 @@ struct Event {
         /// `count` jobs were added to the queue that `subscription` names. In the application's
         /// transaction, this is reported before the commit.
         pushed,
+        expired, ///< job `job_id` has ended, because it did not start by its deadline
     };
 
     Kind kind = Kind::opened;           ///< what happened

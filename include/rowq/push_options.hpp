@@ -63,6 +63,10 @@ struct PushOptions {
     bool run_anyway = false;
     /// Adds the job to this job group, which is created if necessary. Default: none.
     std::optional<std::string> group = {};
+    /// The job expires unless it starts within this time from the push, by the broker's clock. It then
+    /// never runs, and ends as JobState::expired. Once it has started, its retries and waits may take
+    /// any time. From 1 ms to 100 years, and longer than the delay. Default: never.
+    std::optional<std::chrono::milliseconds> expires = {};
 };
 
 /// A job with its own options and queue, for Publisher::push_many().

@@ -40,6 +40,7 @@ enum class ResultState : std::uint8_t {
     dead,      ///< it has failed for good; a redrive makes it pending again
     cancelled, ///< an operator has cancelled it; a redrive makes it pending again
     deleted,   ///< its row has left the table without an outcome
+    expired,   ///< it did not start by its deadline; a redrive makes it pending again
 };
 
 /// Returns the enumerator's name, such as "done".
@@ -50,7 +51,9 @@ struct JobResult {
     Id id = {};                               ///< the job's id
     ResultState state = ResultState::pending; ///< at the time of the query
     std::optional<std::string> value = {}; ///< what a done job returned, if anything; may be binary
-    std::string error = {};                ///< why it is neither pending nor done; untrusted text
+    /// Why it has failed or, if it is done, why its value was not kept; see Delivery::omit_result().
+    /// Untrusted text.
+    std::string error = {};
     std::optional<Timestamp> ended_at = {}; ///< empty while it is pending
 
     /// Decodes the value with DefaultCodec<T>. A view is valid as long as this object.

@@ -17,14 +17,13 @@
 #include "query/bind.hpp"
 #include "sql/settlement.hpp"
 #include "sql/workflow_queries.hpp"
-#include "workflow/resolver.hpp"
+#include "workflow/wake_pass.hpp"
 
 #include <rowq/admin.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <initializer_list>
 #include <thread>
 #include <utility>
 
@@ -96,7 +95,9 @@ bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& 
     if (jobs.empty()) return false;
     const JobInfo& job = jobs.begin()->second;
     if (!view.t.table.records_failures()) return job.state == JobState::dead;
-    return job.last_error == cancelled_message;
+    return lifecycle::stored_state(
+               job.state, job.last_error.value_or(""), view.t.table.has_dead_state()) ==
+           lifecycle::State::cancelled;
 }
 
 // Implements Admin::cancel() and Admin::delete_job().
@@ -111,7 +112,8 @@ CancelResult cancel_job(
     const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
     const auto view = view_with_job(tables, *id, effect);
     const control::JobCanceller canceller(
-        target.database, view, effect, target.database.lock_limits(default_lock_timeout));
+        target.database, view, effect, transition_effects(target),
+        target.database.lock_limits(default_lock_timeout));
     auto job = canceller.attempt(*id, 0, target.now);
     if (job.result != CancelResult::requested) {
         withdraw_requests(tables, job.result == CancelResult::not_found ? *id : job.id);
@@ -136,7 +138,7 @@ public:
           options_(options),
           tables_(source.open()),
           filter_{.state = filter.state},
-          inputs_{.now = tables_.target().now} {
+          inputs_{.now = tables_.target().now, .due_at = tables_.target().now} {
         if (options.limit && *options.limit < 0)
             throw tables_.invalid("the limit must not be negative");
         // An unset variable in a script must not select nearly every job.
@@ -154,39 +156,45 @@ public:
         if (filter_.state == JobState::waiting)
             throw tables_.invalid(
                 "waiting jobs cannot be retried, because they must not run before their waits have ended");
-        require_state(
-            "retried (a redrive revives dead ones)", {JobState::retrying, JobState::scheduled});
+        require_state(Event::retry_now, "retried (a redrive revives dead ones)");
         select_by_default(JobState::retrying);
         if (!tables_.target().table.has(Role::due_at))
             throw tables_.invalid("the table has no due_at column, so every queued job is due");
-        return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
+        return run(Event::retry_now, [&](const sql::JobView& view) {
+            return sql::retry_statements(view, filter_);
+        });
     }
 
     std::int64_t cancel() {
-        require_queued("cancelled in bulk");
+        require_state(Event::cancel, "cancelled in bulk");
         const Target& target = tables_.target();
         const auto failure = query::failure_record(
             target.table, sql::failure_limits(target.table_sql()),
-            {.time = target.now, .message = cancelled_message});
+            {.time = target.now, .state = lifecycle::State::cancelled});
         inputs_.failure = failure.get();
-        return run([&](const sql::JobView& view) { return sql::cancel_statements(view, filter_); });
+        return run(Event::cancel, [&](const sql::JobView& view) {
+            return sql::cancel_statements(view, filter_);
+        });
     }
 
     std::int64_t move(const std::string& to) {
-        require_queued("moved (a redrive moves dead ones)");
+        require_state(Event::move, "moved (a redrive moves dead ones)");
         check_destination(to);
-        return run(
-            [&](const sql::JobView& view) { return sql::move_statements(view, filter_, to); });
+        return run(Event::move, [&](const sql::JobView& view) {
+            return sql::move_statements(view, filter_, to);
+        });
     }
 
     std::int64_t remove() {
         if (filter_.state == JobState::running)
             throw tables_.invalid("running jobs cannot be deleted in bulk: delete them one by one");
-        return run([&](const sql::JobView& view) { return sql::delete_statements(view, filter_); });
+        return run(Event::remove, [&](const sql::JobView& view) {
+            return sql::delete_statements(view, filter_);
+        });
     }
 
     std::int64_t redrive(const std::optional<std::string>& to) try {
-        require_state("redriven", {JobState::dead, JobState::cancelled});
+        require_state(Event::redrive, "redriven");
         select_by_default(JobState::dead);
         require_dead_jobs();
         const sql::JobView& home = tables_.views().front();
@@ -197,7 +205,7 @@ public:
                 "name the destination queue");
         inputs_.destination = to.value_or("");
 
-        return run([&](const sql::JobView& view) {
+        return run(Event::redrive, [&](const sql::JobView& view) {
             return sql::redrive_statements(view, filter_, home.t, to.has_value());
         });
     } catch (const Error& error) {
@@ -210,7 +218,7 @@ public:
     }
 
     std::int64_t purge(std::chrono::milliseconds age) {
-        require_state("purged", {JobState::done, JobState::dead, JobState::cancelled});
+        require_state(Event::prune, "purged");
         const JobState state = filter_.state.value_or(JobState::done);
         filter_.state = state;
         const Target& target = tables_.target();
@@ -233,24 +241,21 @@ public:
                 std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
             ended_by = target.now - std::min(age, since_1970);
         }
-        return run([&](const sql::JobView& view) {
+        return run(Event::prune, [&](const sql::JobView& view) {
             return sql::delete_statements(view, filter_, ended_by);
         });
     }
 
 private:
-    void require_state(std::string_view action, std::initializer_list<JobState> states) const {
+    using Event = lifecycle::Event;
+
+    void require_state(Event event, std::string_view action) const {
+        const auto states = lifecycle::unclaimed_states_for(event);
         if (!filter_.state || std::ranges::count(states, *filter_.state) > 0) return;
         std::vector<std::string> names;
         for (const JobState state : states) names.emplace_back(rowq::to_string(state));
         throw tables_.invalid(
             fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
-    }
-
-    void require_queued(std::string_view action) const {
-        require_state(
-            action, {JobState::due, JobState::deferred, JobState::scheduled, JobState::retrying,
-                     JobState::waiting});
     }
 
     // Jobs that are named by id may be in any state that the action applies to.
@@ -278,9 +283,10 @@ private:
                 "the table has no failed_at column or dead status: name its dead-letter queue or table");
     }
 
-    std::int64_t run(BulkChange::Statements statements) try {
+    std::int64_t run(Event event, BulkChange::Statements statements) try {
         if (!ids_) return 0;
-        return BulkChange(source_, tables_, options_, filter_, std::move(statements), inputs_)
+        return BulkChange(
+                   source_, tables_, options_, filter_, event, std::move(statements), inputs_)
             .run(*ids_);
     } catch (const Error& error) {
         throw error.at(tables_.target().table.name(), "");
@@ -302,14 +308,16 @@ public:
 
     GroupCancellation cancel(const std::string& name, std::chrono::milliseconds wait) {
         store_.check_name("a job group", name);
-        if (const auto group = store_.group(name); group.complete() && !group.cancelled) return {};
+        if (const auto group = workflow::Reader(store_).group(name);
+            group.complete() && !group.cancelled)
+            return {};
         store_.write(store_.close_group(name, ResultState::cancelled));
         workflow::Names members;
         for (const auto& scope :
              store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
             members.push_back(as_text(scope).value_or(""));
         cancel_in_flight(cancel_queued(members), wait);
-        workflow::resolve_now(store_, {.scopes = {sql::scope::of(sql::scope::group, name)}});
+        workflow::resolve_now(store_, {sql::scope::of(sql::scope::group, name)});
         source_.wake();
         return result_;
     }
@@ -327,13 +335,9 @@ private:
             const auto count =
                 BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
             result_.cancelled += count;
-            if (count == std::ssize(jobs)) {
-                store_.write(
-                    {store_.bound(sql::cancel_promises(store_.statements(), some, target_.now))});
-                continue;
-            }
-            // Reading a promise makes it agree with its job's row, at one statement each.
-            for (const auto& [scope, promise] : store_.promises({some.begin(), some.end()})) {
+            if (count == std::ssize(jobs)) continue;
+            for (const auto& [scope, promise] :
+                 workflow::Reader(store_).promises({some.begin(), some.end()})) {
                 if (promise.state == ResultState::pending)
                     skipped.push_back(store_.id_of(sql::scope::subject(scope)));
             }
@@ -345,7 +349,8 @@ private:
         const sql::JobView view{target_.table_sql()};
         const auto effect = sql::cancel_effect(target_.table);
         const control::JobCanceller canceller(
-            target_.database, view, effect, target_.database.lock_limits(default_lock_timeout));
+            target_.database, view, effect, transition_effects(target_),
+            target_.database.lock_limits(default_lock_timeout));
         std::vector<control::JobCanceller::Attempt> jobs;
         for (const auto& id : ids) {
             auto job = canceller.look(id, 0, target_.now);
@@ -361,7 +366,7 @@ private:
                 ended.push_back(sql::scope::of(sql::scope::job, rowq::to_string(job.id)));
         }
         result_.requested = std::ssize(jobs) - std::ssize(ended);
-        for (const auto& [scope, promise] : store_.promises(ended)) {
+        for (const auto& [scope, promise] : workflow::Reader(store_).promises(ended)) {
             if (promise.state != ResultState::done) ++result_.cancelled;
         }
     }

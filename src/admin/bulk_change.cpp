@@ -3,15 +3,14 @@
 #include "admin/error_groups.hpp"
 #include "admin/scan_walker.hpp"
 #include "admin/source.hpp"
+#include "admin/workflows.hpp"
 #include "base/value_conversions.hpp"
-#include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 #include "sql/explain.hpp"
 
 #include <algorithm>
 #include <array>
 #include <limits>
-#include <map>
 #include <set>
 
 namespace rowq::detail::admin {
@@ -27,12 +26,14 @@ constexpr std::chrono::milliseconds bulk_heartbeat_age{500};
 
 BulkChange::BulkChange(
     const Source& source, const JobTables& tables, const BulkOptions& options,
-    const JobFilter& filter, Statements statements, query::Inputs inputs)
+    const JobFilter& filter, lifecycle::Event event, Statements statements, query::Inputs inputs)
     : source_(source),
       tables_(tables),
       database_(tables.target().database),
       options_(options),
       filter_(filter),
+      event_(event),
+      effects_(transition_effects(tables.target())),
       statements_(std::move(statements)),
       inputs_(std::move(inputs)),
       live_(tables.live()) {}
@@ -57,11 +58,10 @@ void BulkChange::reject_ambiguous(const sql::JobView& view, std::span<const Id> 
     for (std::size_t i = 0; i < found.rows(); ++i)
         distinct.insert(query::decode_id(select, found.at(i, 0)));
     if (distinct.size() == found.rows()) return;
-    const auto check = statements_(view).check;
-    for (const auto& rows : read_unless_locked(database_, calls_for(ids, {&check, 1}))) {
+    for (const auto& rows : read_matching(transition_in(view), ids)) {
         std::set<Id> seen;
         for (std::size_t i = 0; i < rows.rows(); ++i) {
-            const auto id = query::decode_id(check, rows.at(i, 0));
+            const auto id = query::decode_id(select, rows.at(i, 0));
             if (id && !seen.insert(*id).second)
                 throw Error(
                     ErrorCode::schema, "several rows have this id: change the right one with SQL")
@@ -133,11 +133,7 @@ void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids
         const auto size = std::min({bulk_rows_per_transaction, std::ssize(ids), remaining()});
         const auto batch = ids.first(static_cast<std::size_t>(size));
         ids = ids.subspan(batch.size());
-        const auto statements = statements_(view_of_batch(view, batch));
-        const auto count = options_.dry_run ? count_batch(statements, batch)
-                                            : db::retry_on_conflict(database_, [&] {
-                                                  return change_batch(view, statements, batch);
-                                              });
+        const auto count = change_batch(view_of_batch(view, batch), batch);
         changed_ += count;
         // Removing a job can make one due too: the next of its FIFO group.
         if (count > 0 && !options_.dry_run) source_.wake();
@@ -160,77 +156,34 @@ sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const
     return current;
 }
 
-std::int64_t BulkChange::count_batch(
-    const sql::BulkStatements& statements, std::span<const Id> ids) {
+// A job may have failed again, for another cause, before its row is locked.
+control::BatchTransition BulkChange::transition_in(const sql::JobView& view) const {
+    return {
+        database_,
+        view,
+        event_,
+        filter_.state,
+        statements_(view),
+        effects_,
+        inputs_,
+        [this, &view](std::vector<Id> locked, db::Transaction& in) {
+            return in_error_group(view, std::move(locked), &in);
+        }};
+}
+
+db::Results BulkChange::read_matching(
+    const control::BatchTransition& transition, std::span<const Id> ids) const {
+    return read_unless_locked(
+        database_, transition.calls_for(ids, {&transition.statements.check, 1}));
+}
+
+std::int64_t BulkChange::change_batch(const sql::JobView& view, std::span<const Id> ids) const {
+    const auto transition = transition_in(view);
+    if (!options_.dry_run)
+        return db::retry_on_conflict(database_, [&] { return transition.apply(ids); });
     std::size_t count = 0;
-    for (const auto& result : read_unless_locked(database_, calls_for(ids, {&statements.check, 1})))
-        count += result.rows();
+    for (const auto& result : read_matching(transition, ids)) count += result.rows();
     return static_cast<std::int64_t>(count);
-}
-
-// Changes the listed rows that can be locked, in one transaction, and returns their count.
-std::int64_t BulkChange::change_batch(
-    const sql::JobView& view, const sql::BulkStatements& statements, std::span<const Id> ids) {
-    std::int64_t changed = 0;
-    control::ClaimGuard guard(database_, view.t);
-    database_.transact([&](db::Transaction& transaction) {
-        std::map<std::string, std::vector<Id>> by_destination;
-        for (const auto& locked : transaction.run(calls_for(ids, {&statements.lock, 1}))) {
-            for (std::size_t i = 0; i < locked.rows(); ++i) {
-                if (auto id = query::decode_id(statements.lock, locked.at(i, 0)))
-                    by_destination[as_text(locked.at(i, 1)).value_or(inputs_.destination)]
-                        .push_back(std::move(*id));
-            }
-        }
-        changed = 0;
-        for (auto& [destination, group] : by_destination) {
-            // A job may have failed again, for another cause, before its row was locked.
-            group = in_error_group(view, std::move(group), &transaction);
-            if (statements.changes_queued_jobs)
-                group = guard.unclaimed(transaction, group, inputs_.now);
-            if (group.empty()) continue;
-            const auto& steps = destination.empty() ? statements.change : statements.move;
-            const auto calls = calls_for(group, steps, destination);
-            const auto results = transaction.run(calls);
-            db::check_moves(calls, results);
-            for (std::size_t i = steps.size(); i <= results.size(); i += steps.size())
-                changed += results[i - 1].affected;
-        }
-        return transaction.finish({});
-    });
-    return changed;
-}
-
-// Builds one call per statement, or one per statement and id if they take no list.
-std::vector<db::Call> BulkChange::calls_for(
-    std::span<const Id> ids, std::span<const sql::Statement> statements,
-    const std::string& destination) const {
-    query::Inputs inputs = inputs_;
-    inputs.destination = destination;
-    std::vector<db::Call> calls;
-    const auto add = [&] {
-        for (const auto& statement : statements) {
-            calls.push_back(query::bind(statement, inputs));
-            calls.back().completes_move = &statement != statements.data();
-        }
-    };
-    const auto& dialect = tables_.target().dialect;
-    if (dialect.bulk_syntax().rows == sql::Parameter::ids) {
-        inputs.ids = dialect.list_of(ids);
-        add();
-    } else if (std::ranges::count(statements.front().parameters, sql::Parameter::ids) > 0) {
-        constexpr std::size_t max_ids = 500; // MariaDB turns a list of 1,000 into a join
-        for (std::size_t i = 0; i < ids.size(); i += max_ids) {
-            inputs.ids = dialect.list_of(ids.subspan(i, std::min(max_ids, ids.size() - i)));
-            add();
-        }
-    } else {
-        for (const auto& id : ids) {
-            inputs.id = id;
-            add();
-        }
-    }
-    return calls;
 }
 
 std::int64_t BulkChange::remaining() const {

@@ -3,8 +3,7 @@
 #pragma once
 
 #include "admin/job_tables.hpp"
-#include "query/bind.hpp"
-#include "sql/bulk_changes.hpp"
+#include "control/transitions.hpp"
 
 #include <functional>
 
@@ -19,7 +18,8 @@ public:
     // match must meet `filter`, except for its fingerprint, which this class compares.
     BulkChange(
         const Source& source, const JobTables& tables, const BulkOptions& options,
-        const JobFilter& filter, Statements statements, query::Inputs inputs);
+        const JobFilter& filter, lifecycle::Event event, Statements statements,
+        query::Inputs inputs);
 
     // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
     std::int64_t run(const std::vector<Id>& ids);
@@ -33,12 +33,11 @@ private:
     void change_table(const sql::JobView& view);
     void change_listed(const sql::JobView& view, std::span<const Id> ids);
     [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
-    std::int64_t count_batch(const sql::BulkStatements& statements, std::span<const Id> ids);
-    std::int64_t change_batch(
-        const sql::JobView& view, const sql::BulkStatements& statements, std::span<const Id> ids);
-    [[nodiscard]] std::vector<db::Call> calls_for(
-        std::span<const Id> ids, std::span<const sql::Statement> statements,
-        const std::string& destination = {}) const;
+    [[nodiscard]] control::BatchTransition transition_in(const sql::JobView& view) const;
+    [[nodiscard]] db::Results read_matching(
+        const control::BatchTransition& transition, std::span<const Id> ids) const;
+    [[nodiscard]] std::int64_t change_batch(
+        const sql::JobView& view, std::span<const Id> ids) const;
     [[nodiscard]] std::int64_t remaining() const;
 
     const Source& source_;
@@ -46,6 +45,8 @@ private:
     db::Database& database_;
     const BulkOptions& options_;
     const JobFilter& filter_;
+    lifecycle::Event event_;
+    control::TransitionEffects effects_;
     Statements statements_;
     query::Inputs inputs_;
     LiveState live_;

@@ -202,8 +202,7 @@ TableInfo table_info(const JobTables& tables) {
 }
 
 bool is_parked_value(const TableSpec& table, const Value& due_at) {
-    const auto time = table.time(Role::due_at).decode(due_at);
-    return time >= parked_time && time <= parked_time_end;
+    return lifecycle::is_wait_mark(table.time(Role::due_at).decode(due_at));
 }
 
 std::optional<JobState> read_job_state(const Value& value) {

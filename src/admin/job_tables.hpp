@@ -82,7 +82,7 @@ private:
 
 [[nodiscard]] TableInfo table_info(const JobTables& tables);
 
-// Whether a value of the due_at column marks a waiting job; see parked_time.
+// Whether a value of the due_at column is a wait mark.
 [[nodiscard]] bool is_parked_value(const TableSpec& table, const Value& due_at);
 
 // Decodes a value of sql::job_state(). Empty for NULL.

@@ -218,8 +218,8 @@ private:
                 part->may_hold(JobState::due))
                 continue;
             const auto encoding = view_.t.table.time(Role::due_at);
-            const Value from = encoding.encode(before_parked_time),
-                        to = encoding.encode(parked_time_end);
+            const Value from = encoding.encode(lifecycle::before_wait_marks),
+                        to = encoding.encode(lifecycle::last_wait_mark);
             const auto& prefix = part->range.prefix;
             Part waiting{part->scan, {prefix, Test::within, {from, to}}, part->states};
             std::erase(waiting.states, JobState::scheduled);
@@ -274,7 +274,8 @@ private:
             const auto count = as_integer(part.result.at(i, 2)).value_or(0);
             const auto state = read_job_state(part.result.at(i, 1)).value_or(JobState::other);
             if (state == JobState::running || 2 * count < part.limit) continue;
-            if (sql::substate_of(view_, sql::base_state(state)) || !kind_at(part.result, i).empty())
+            if (!sql::substates_of(view_, sql::base_state(state)).empty() ||
+                !kind_at(part.result, i).empty())
                 return false;
             part.result.at(i, 2) = count + rows - part.limit;
             return true;
@@ -379,7 +380,8 @@ private:
             std::erase(states, JobState::dead);
         }
         for (const JobState base : states) {
-            for (const JobState state : {base, sql::substate_of(view_, base).value_or(base)})
+            counts_.queues[queue][base].accuracy = Count::Accuracy::at_least;
+            for (const JobState state : sql::substates_of(view_, base))
                 counts_.queues[queue][state].accuracy = Count::Accuracy::at_least;
         }
     }
@@ -458,6 +460,7 @@ QueueStats stats_of_queue(
         .done = counts[JobState::done],
         .dead = counts[JobState::dead],
         .cancelled = counts[JobState::cancelled],
+        .expired = counts[JobState::expired],
         .oldest_due = counts.oldest_due,
         .paused = live.pause_of(name) != nullptr};
     Count running = counts[JobState::running];
@@ -532,6 +535,7 @@ std::optional<Count> QueueStats::count(JobState state) const noexcept {
     case JobState::done: return done;
     case JobState::dead: return dead;
     case JobState::cancelled: return cancelled;
+    case JobState::expired: return expired;
     case JobState::other: break;
     }
     return std::nullopt;

@@ -54,7 +54,7 @@ std::string not_run_text(const Reason& reason) {
 // A job that is missing, finished or outside the queue is not worth waiting for.
 void require_unfinished(const Explanation& found) {
     constexpr std::array ended{
-        "done", "dead", "parent_failed", "cancelled", "excluded_by_status", "no_queue"};
+        "done", "dead", "parent_failed", "cancelled", "expired", "excluded_by_status", "no_queue"};
     const Reason& reason = found.reasons.front();
     if (found.job ? std::ranges::count(ended, reason.code) > 0 : reason.code != "table_locked")
         throw Error(ErrorCode::not_found, not_run_text(reason));

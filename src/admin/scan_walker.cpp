@@ -302,9 +302,9 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         const auto encoding = view_.t.table.time(Role::due_at);
         Timestamp after = tables_.target().now;
         if (state_ == JobState::waiting)
-            after = before_parked_time;
+            after = lifecycle::before_wait_marks;
         else if (read_job_state(rows.at(last, walked_state)) == JobState::waiting)
-            after = parked_time_end;
+            after = lifecycle::last_wait_mark;
         else if (future)
             return false;
         const auto due = encoding.decode(rows.at(last, walked_key + group.size()));

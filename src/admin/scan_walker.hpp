@@ -19,9 +19,6 @@ namespace rowq::detail::admin {
 inline constexpr std::int64_t small_table_rows = 30'000;
 inline constexpr std::int64_t small_scan_rows = 10'000;
 
-// In an index, the waiting jobs follow this due time.
-inline constexpr Timestamp before_parked_time = parked_time - std::chrono::seconds(1);
-
 struct ScanCoverage {
     // A large scan that is ordered by queue gets one range per queue.
     std::vector<sql::KeyRange> ranges = {};

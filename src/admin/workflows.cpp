@@ -4,6 +4,7 @@
 #include "admin/job_list.hpp"
 #include "base/value_conversions.hpp"
 #include "sql/workflow_queries.hpp"
+#include "workflow/effects.hpp"
 
 #include <algorithm>
 #include <array>
@@ -86,7 +87,7 @@ private:
             // The steps show sleeps, and how the earlier waits for events have ended.
             const auto type = type_of_scope(wait.scope);
             if (type == WorkflowNode::Type::sleep ||
-                (type == WorkflowNode::Type::event && wait.ticket <= 0))
+                (type == WorkflowNode::Type::event && wait.version <= 0))
                 continue;
             link(
                 wait.scope, sql::scope::of(sql::scope::job, wait.job),
@@ -96,7 +97,7 @@ private:
 
     void link_members(const std::string& group, std::size_t width) {
         using enum ResultState;
-        constexpr std::array states{dead, dropped, pending, cancelled, deleted, done};
+        constexpr std::array states{dead, dropped, pending, cancelled, expired, deleted, done};
         auto members = sql::WorkflowSql::read_promises(reader_.store().read(
             sql_.sample_members(sql::scope::subject(group), states, width + 1)));
         keep_first(members, width);
@@ -166,6 +167,11 @@ std::shared_ptr<const Clock> clock_at(const Target& target) {
     return std::make_shared<Stopped>(target.now);
 }
 
+control::TransitionEffects transition_effects(const Target& target) {
+    return workflow::transition_effects(std::make_shared<workflow::Store>(
+        target.connection, clock_at(target), std::weak_ptr<notify::Notifier>(), target.table));
+}
+
 WorkflowReader::WorkflowReader(const JobTables& tables)
     : tables_(tables),
       now_(tables.target().now),
@@ -196,7 +202,9 @@ void WorkflowReader::load(const workflow::Names& scopes) {
         for (auto& [id, job] : read_job_infos(tables_, tables_.views().front(), *filter, 0))
             jobs[sql::scope::of(sql::scope::job, rowq::to_string(id))] = std::move(job);
     }
-    auto promises = store_.promises(unread);
+    auto reader = rows();
+    auto promises = reader.promises(unread);
+    reader.omit_reused_ids(promises);
     for (const auto& scope : unread) {
         Node& one = nodes_.at(scope);
         if (auto job = jobs.extract(scope)) one.job = std::move(job.mapped());
@@ -204,9 +212,7 @@ void WorkflowReader::load(const workflow::Names& scopes) {
         if (one.promise && one.shown.type == WorkflowNode::Type::group &&
             one.promise->state == ResultState::deleted)
             one.promise.reset();
-        // A promise that the store has only just corrected bears the present time.
-        if (one.promise && one.promise->changed_at != now_)
-            one.changed_at = one.promise->changed_at;
+        if (one.promise && !reader.was_corrected(scope)) one.changed_at = one.promise->changed_at;
         derive_node_state(one);
     }
 }
@@ -219,44 +225,10 @@ const WorkflowReader::Node& WorkflowReader::node(const std::string& scope) {
     return found;
 }
 
-// The promises of the members that operators have ended or revived are out of date, until a worker or
-// a client needs them. So the counts are corrected by a sample, which grows if it has many of those.
 void WorkflowReader::count_members(Node& group) {
-    using enum ResultState;
-    constexpr std::size_t large_sample = 20'000;
-    const auto& statements = store_.statements();
-    const auto own = group.promise.value().state;
-    GroupStatus counts{group.shown.name, own != pending, own == cancelled};
-    const auto count_of = [&](ResultState state) -> std::int64_t& {
-        return state == pending ? counts.pending : state == done ? counts.done : counts.failed;
-    };
-    const auto rows = store_.read(statements.count_members(counts.name));
-    for (std::size_t i = 0; i < rows.rows(); ++i) {
-        count_of(static_cast<ResultState>(as_integer(rows.at(i, 0)).value_or(0))) +=
-            as_integer(rows.at(i, 1)).value_or(0);
-        group.changed_at =
-            std::max(group.changed_at, clamped_time<std::chrono::microseconds>(rows.at(i, 2)));
-    }
-    std::vector<std::pair<ResultState, ResultState>> corrections;
-    for (const std::size_t limit : {workflow::page_size, large_sample}) {
-        if (counts.pending + counts.failed == 0) break;
-        const auto stored = sql::WorkflowSql::read_promises(store_.read(
-            statements.sample_members(counts.name, std::array{pending, dead, cancelled}, limit)));
-        auto sample = stored;
-        store_.reconcile(sample);
-        corrections.clear();
-        for (std::size_t i = 0; i < sample.size(); ++i) {
-            if (sample[i].state != stored[i].state)
-                corrections.emplace_back(stored[i].state, sample[i].state);
-            if (sample[i].state == pending && limit != large_sample)
-                group.pending_members.push_back(sample[i].scope);
-        }
-        if (sample.size() < limit || corrections.size() < limit / 10) break;
-    }
-    for (const auto& [from, to] : corrections) {
-        count_of(from) = std::max<std::int64_t>(0, count_of(from) - 1);
-        ++count_of(to);
-    }
+    auto [counts, changed_at, pending_members] = rows().census(group.promise.value());
+    group.changed_at = changed_at;
+    group.pending_members = std::move(pending_members);
     group.ended = counts.complete();
     group.failed = group.ended && !counts.succeeded();
     group.shown.state = group_state(counts);
@@ -275,7 +247,7 @@ JobWait WorkflowReader::describe(const sql::Wait& wait) {
 std::vector<JobWait> WorkflowReader::waits_of(const std::string& job) {
     auto waits = sql::WorkflowSql::read_waits(
         store_.read(sql::select_waits_of(store_.statements(), job, workflow::max_parents + 1)));
-    std::erase_if(waits, [](const sql::Wait& wait) { return wait.ticket <= 0; });
+    std::erase_if(waits, [](const sql::Wait& wait) { return wait.version <= 0; });
     workflow::Names scopes;
     for (const auto& wait : waits) scopes.push_back(wait.scope);
     load(scopes);
@@ -292,13 +264,15 @@ void WorkflowReader::add_steps(
     const auto rows = store_.read(sql::select_steps(
         store_.statements(), job, std::clamp(value_bytes, time_bytes, max_value_bytes) + 1,
         max_steps + 1));
-    std::optional<std::string> stamp;
-    for (const auto& row : store_.jobs({job})) stamp = row.second.stamp;
+    std::optional<std::string> incarnation;
+    for (const auto& row : workflow::Reader(store_).jobs({job}))
+        incarnation = row.second.incarnation;
     std::set<std::pair<std::string, std::size_t>> events;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto name = workflow::StepName::parse(as_text(rows.at(i, 0)).value_or(""));
-        if (!name || name->stamp != stamp.value_or(name->stamp)) continue;
-        stamp = name->stamp;
+        if (!name || name->incarnation != incarnation.value_or(name->incarnation)) continue;
+        incarnation = name->incarnation;
+        if (name->type == workflow::StepName::Type::start) continue;
         found.more_steps = i == max_steps;
         auto step = read_step(*name, rows.row(i), now_);
         if (found.more_steps ||
@@ -308,7 +282,7 @@ void WorkflowReader::add_steps(
         found.steps.push_back(std::move(step));
     }
     std::ranges::reverse(found.steps);
-    auto waits = store_.active_waits({job});
+    auto waits = workflow::Reader(store_).active_waits({job});
     for (const auto& wait : waits[job]) {
         if (wait.scope.starts_with(sql::scope::event) && !wait.until)
             found.steps.push_back(
@@ -324,10 +298,13 @@ std::optional<JobWorkflow> WorkflowReader::workflow_of(const Id& id, std::size_t
     if (!canonical || !is_available()) return std::nullopt;
     const auto job = rowq::to_string(*canonical), scope = sql::scope::of(sql::scope::job, job);
     JobWorkflow found;
-    for (const auto& [name, promise] : store_.promises({scope}, true)) {
+    auto reader = rows();
+    auto own = reader.promises({scope}, true);
+    reader.omit_reused_ids(own);
+    for (const auto& [name, promise] : own) {
         found.result = store_.result_of(promise);
         found.result_truncated = truncate_value(found.result->value, value_bytes);
-        if (promise.changed_at == now_) found.result->ended_at.reset(); // see load()
+        if (reader.was_corrected(name)) found.result->ended_at.reset(); // nothing records that time
         if (!promise.group.empty())
             found.group = node(sql::scope::of(sql::scope::group, promise.group)).shown.group;
     }

@@ -2,11 +2,11 @@
 #pragma once
 
 #include "admin/job_tables.hpp"
-#include "workflow/store.hpp"
+#include "workflow/reader.hpp"
 
 namespace rowq::detail::admin {
 
-// Unlike a Store alone, this never writes, and gives up on a locked table. Nodes are named by their
+// This gives up on a locked table. Nodes are named by their
 // scopes, and each is read once. `tables` must outlive the object.
 class WorkflowReader {
 public:
@@ -27,6 +27,7 @@ public:
     // The other methods then throw.
     [[nodiscard]] bool is_available();
     [[nodiscard]] workflow::Store& store() noexcept { return store_; }
+    [[nodiscard]] workflow::Reader rows() { return workflow::Reader(store_); }
 
     // Reads many nodes at once, except for the members of groups.
     void load(const workflow::Names& scopes);
@@ -54,9 +55,11 @@ private:
 // A clock for a Store that stands still at the target's time.
 [[nodiscard]] std::shared_ptr<const Clock> clock_at(const Target& target);
 
-// When the job was parked for an active wait.
+[[nodiscard]] control::TransitionEffects transition_effects(const Target& target);
+
+// When an active wait began.
 [[nodiscard]] inline Timestamp began_at(const sql::Wait& wait) {
-    return Timestamp(std::chrono::microseconds(wait.ticket / 1'000));
+    return Timestamp(std::chrono::microseconds(wait.version / 1'000));
 }
 
 } // namespace rowq::detail::admin

@@ -24,7 +24,7 @@ using namespace std::string_view_literals;
 
 constexpr std::array job_state_names{"due"sv,       "deferred"sv, "scheduled"sv, "retrying"sv,
                                      "waiting"sv,   "running"sv,  "done"sv,      "dead"sv,
-                                     "cancelled"sv, "other"sv};
+                                     "cancelled"sv, "expired"sv,  "other"sv};
 
 std::string_view enum_name(auto value, const auto& names) noexcept {
     return names[static_cast<std::size_t>(value)];

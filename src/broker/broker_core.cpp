@@ -203,6 +203,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     consume::SharedPools& pools) try {
     config.policies = {config.table, *config.options, config.handler, options_.middleware};
     config.attach = component_->attach_to(config);
+    config.effects = component_->effects_for(config.table);
     TableSpec claimed = config.table;
     claimed.set_attempt_limits(config.policies.attempt_limits());
     claimed.claim_kinds(config.policies.claimed_kinds());

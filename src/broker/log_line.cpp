@@ -26,7 +26,7 @@ std::string_view to_string(Event::Kind kind) noexcept {
         "opened",   "warning", "claimed",     "started",     "settled",   "renewed",
         "lost",     "failed",  "undecodable", "error",       "idle",      "released",
         "stopping", "stopped", "paused",      "resumed",     "cancelled", "timed_out",
-        "stuck",    "pruned",  "unique_push", "reconnected", "pushed"};
+        "stuck",    "pruned",  "unique_push", "reconnected", "pushed",    "expired"};
     return names[static_cast<std::size_t>(kind)];
 }
 
@@ -105,6 +105,8 @@ std::string describe_event(const Event& event) {
         return event.outcome == drop()
                    ? fmt::format("{} was dropped on attempt {}", job, event.attempt)
                    : describe_routine_event(event);
+    case Event::Kind::expired:
+        return job + " has expired, because it did not start by its deadline";
     case Event::Kind::error:
         return fmt::format(
             "error: {}",
@@ -211,6 +213,7 @@ LogLevel log_level_of(const Event& event) noexcept {
     case Event::Kind::lost:
     case Event::Kind::failed:
     case Event::Kind::undecodable:
+    case Event::Kind::expired:
     case Event::Kind::timed_out: return LogLevel::warning;
     case Event::Kind::opened:
     case Event::Kind::paused:

@@ -2,7 +2,8 @@
 
 #include "base/backoff.hpp"
 #include "base/value_conversions.hpp"
-#include "sql/bulk_changes.hpp"
+#include "claim/schema_tracker.hpp"
+#include "control/transitions.hpp"
 
 #include <fmt/format.h>
 
@@ -56,12 +57,10 @@ public:
 private:
     void check() const;
     [[nodiscard]] sql::JobView view() const;
-    std::size_t remove(const sql::BulkStatements& statements, std::span<const Id> ids) const;
-    [[nodiscard]] std::vector<db::Call> calls_for(
-        const sql::Statement& statement, std::span<const Id> ids) const;
 
     const consume::Consumer& consumer_;
     const claim::Queue& queue_ = consumer_.queue();
+    const sql::Catalog catalog_ = queue_.schema->catalog();
     JobState state_;
     std::chrono::milliseconds age_;
     std::optional<query::Position> cursor_;
@@ -92,7 +91,7 @@ void Retention::Pruner::check() const {
 }
 
 sql::JobView Retention::Pruner::view() const {
-    return {.t = {queue_.dialect, consumer_.config().table}, .cancelled_as_dead = true};
+    return {.t = {queue_.dialect, consumer_.config().table, catalog_}, .all_failed_as_dead = true};
 }
 
 Retention::Pruner::Duration Retention::Pruner::interval() const noexcept {
@@ -112,17 +111,28 @@ Retention::Pruner::Progress Retention::Pruner::step() {
         std::move(queue_.database.read({&call, 1}, {.lock = pruning_lock_timeout}).front());
 
     auto page_start = std::exchange(cursor_, std::nullopt);
-    std::vector<Id> expired;
+    std::vector<Id> old_jobs;
     for (std::size_t i = 0; i < page.rows(); ++i) {
         const auto id = query::decode_id(select, page.at(i, 0));
         if (!id) continue;
-        if (as_bool(page.at(i, 1)) == true) expired.push_back(*id);
+        if (as_bool(page.at(i, 1)) == true) old_jobs.push_back(*id);
         if (page.rows() == std::size_t{pruned_page_rows}) cursor_ = query::Position{.id = *id};
     }
-    if (expired.empty()) return {0, !cursor_};
+    if (old_jobs.empty()) return {0, !cursor_};
     std::size_t deleted = 0;
     try {
-        deleted = remove(sql::delete_statements(view(), filter, ended_by), expired);
+        // The statements test the rows again, so a job that was redriven meanwhile stays.
+        const auto jobs = view();
+        const control::BatchTransition pruning{
+            queue_.database,
+            jobs,
+            lifecycle::Event::prune,
+            state_,
+            sql::delete_statements(jobs, filter, ended_by),
+            consumer_.config().effects,
+            {.now = now}};
+        deleted = static_cast<std::size_t>(
+            pruning.apply(old_jobs, queue_.database.lock_limits(pruning_lock_timeout)));
     } catch (const Error& error) {
         // Locked rows are skipped, so this lock probably covers the next page too.
         if (error.cause() == ErrorCause::lock_not_available) cursor_ = std::move(page_start);
@@ -132,38 +142,6 @@ Retention::Pruner::Progress Retention::Pruner::step() {
         reporter().report(
             {.kind = Event::Kind::pruned, .count = deleted, .text = rowq::to_string(state_)});
     return {deleted, !cursor_};
-}
-
-// Both statements test the rows again, so a job that was redriven meanwhile stays.
-std::size_t Retention::Pruner::remove(
-    const sql::BulkStatements& statements, std::span<const Id> ids) const {
-    const auto work = [&](db::Transaction& transaction) {
-        std::vector<Id> locked;
-        for (const auto& rows : transaction.run(calls_for(statements.lock, ids))) {
-            for (std::size_t i = 0; i < rows.rows(); ++i) {
-                if (auto id = query::decode_id(statements.lock, rows.at(i, 0)))
-                    locked.push_back(std::move(*id));
-            }
-        }
-        return transaction.finish(calls_for(statements.change.front(), locked));
-    };
-    std::int64_t deleted = 0;
-    for (const auto& result :
-         queue_.database.transact(work, queue_.database.lock_limits(pruning_lock_timeout)))
-        deleted += result.affected;
-    return static_cast<std::size_t>(deleted);
-}
-
-std::vector<db::Call> Retention::Pruner::calls_for(
-    const sql::Statement& statement, std::span<const Id> ids) const {
-    const auto now = queue_.clock.now();
-    std::vector<db::Call> calls;
-    if (queue_.dialect.bulk_syntax().rows == sql::Parameter::id) {
-        for (const auto& id : ids) calls.push_back(query::bind(statement, {.now = now, .id = id}));
-    } else if (!ids.empty()) {
-        calls.push_back(query::bind(statement, {.now = now, .ids = queue_.dialect.list_of(ids)}));
-    }
-    return calls;
 }
 
 Retention::Retention(const runtime::Runtime& runtime, const Consumers& consumers)

@@ -368,7 +368,8 @@ void TableAgent::complete(
     const control::CancelRequest& request, const control::SharedState& tables) {
     const auto canceller_of = [&](const consume::Consumer& consumer, sql::CancelEffect effect) {
         return control::QueueCanceller(
-            consumer.queue(), consumer.config().table, effect, statement_limits_);
+            consumer.queue(), consumer.config().table, effect, consumer.config().effects,
+            statement_limits_);
     };
     const auto now = queue_.clock.now();
     const auto job = canceller_of(probe_, sql::CancelEffect::discard)

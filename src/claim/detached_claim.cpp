@@ -127,7 +127,6 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
     std::size_t size = 0;
     std::vector<FinishedJob> acked;
     std::vector<LeaseTable::Tokens> tokens;
-    std::vector<db::Call> effects;
     for (auto& job : batch) {
         auto& held = static_cast<DetachedClaim&>(*job.held);
         if (held.pooled_transaction) {
@@ -139,8 +138,9 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
         tokens.push_back(leases_ ? leases_->begin_settling(held.lease) : LeaseTable::Tokens());
     }
     if (acked.empty()) return;
-    for (const auto& job : acked)
-        effects = effect_calls(job.settlement.effects, std::move(effects));
+    EffectCalls merged;
+    for (const auto& job : acked) merged.add(job.settlement.effects);
+    const auto effects = std::move(merged).finish();
     const auto ran = db::capture_error([&] {
         const ClaimedJob& first = *acked.front().held;
         first.transaction->check_committable();

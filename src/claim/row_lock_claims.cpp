@@ -307,10 +307,11 @@ SharedSession& session_of(const FinishedJob& finished) {
 void run_batch_effects(
     db::Connection& session, std::span<const FinishedJob> rows,
     std::span<const std::optional<Error>> errors, LockWaitWarning& warning) {
-    std::vector<db::Call> calls;
+    EffectCalls effects;
     for (std::size_t i = 0; i < rows.size(); ++i) {
-        if (!errors[i]) calls = effect_calls(rows[i].settlement.effects, std::move(calls));
+        if (!errors[i]) effects.add(rows[i].settlement.effects);
     }
+    const auto calls = std::move(effects).finish();
     if (!calls.empty()) static_cast<void>(session.run(calls, {.lock_wait = &warning}));
 }
 

@@ -114,7 +114,7 @@ Decision Completer::reviewed(Job& job, const Decision& decision, Time since) noe
 
 void Completer::end(Unsent unsent, bool flush_now) noexcept {
     Job& job = *unsent.job;
-    if (!job.decision().cancellation) job.amend(reviewed(job, job.decision(), unsent.at));
+    if (!job.decision().termination) job.amend(reviewed(job, job.decision(), unsent.at));
     if (job.decision().reason != Decision::Reason::dropped)
         return send(prepare(job, std::move(unsent.held)), flush_now);
     const auto failure = claim::failure_of([&] { claims_.release(*unsent.held, false); });
@@ -203,13 +203,14 @@ claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJo
         .unstarted = !decision.outcome || decision.reason == Decision::Reason::postponed ||
                      decision.outcome->kind() == Outcome::Kind::snooze,
         .failure = decision.failure};
-    if (const auto& cancellation = decision.cancellation) {
+    if (const auto& termination = decision.termination) {
         settlement.kind = Outcome::Kind::drop; // which rolls back the handler's writes
         settlement.unstarted = false;
-        settlement.change = {cancellation, &cancellation->change};
-        settlement.effects = cancellation->effects;
+        settlement.change = {termination, &termination->change};
+        settlement.effects = termination->effects;
     }
-    if (auto* attachment = job.attachment()) attachment->add_effects(decision, settlement.effects);
+    if (auto* attachment = job.attachment())
+        attachment->add_effects(decision, job.ran(), settlement.effects);
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 
@@ -249,7 +250,7 @@ void Completer::on_settled(Job& job, const std::exception_ptr& failure) noexcept
     if (failure)
         error = reporter_.to_error(
             failure,
-            job.decision().outcome || job.decision().cancellation ? "settlement" : "release",
+            job.decision().outcome || job.decision().termination ? "settlement" : "release",
             job.id());
     const auto feedback = error ? report_failure(job, *error) : report_success(job);
     delivery_history_.record(job, error ? &*error : nullptr);
@@ -263,7 +264,11 @@ Feedback Completer::report_success(const Job& job) const {
     const auto& outcome = job.decision().outcome;
     const auto reason = job.decision().reason;
     if (reason == Decision::Reason::no_dead_letter) return Feedback::none; // reported as an error
-    if (job.decision().cancellation) return Feedback::none;                // reported as cancelled
+    if (const auto& termination = job.decision().termination) { // a cancel was reported earlier
+        if (termination->event == lifecycle::Event::expire)
+            reporter_.report({.kind = Event::Kind::expired}, &job);
+        return Feedback::none;
+    }
     reporter_.report(
         {.kind = outcome ? Event::Kind::settled : Event::Kind::released, .outcome = outcome}, &job);
     if (outcome == ack() || outcome == rowq::drop()) return Feedback::acked;

@@ -41,11 +41,19 @@ std::size_t fingerprint_of(const Content& content) {
 
 } // namespace
 
-std::optional<claim::Ending> Decision::ending() const noexcept {
-    if (cancellation) return cancellation->ending;
-    if (outcome == ack()) return claim::Ending::acked;
-    if (outcome == drop()) return claim::Ending::dropped;
-    return outcome == dead_letter() ? std::optional(claim::Ending::dead) : std::nullopt;
+lifecycle::Event Decision::event() const noexcept {
+    using To = lifecycle::Event;
+    if (termination) return termination->event;
+    if (!outcome) return To::release;
+    switch (outcome->kind()) {
+    case Outcome::Kind::ack: return To::ack;
+    case Outcome::Kind::drop: return To::drop;
+    case Outcome::Kind::retry: return To::retry;
+    case Outcome::Kind::retry_after: return To::retry_later;
+    case Outcome::Kind::dead_letter: return To::die;
+    case Outcome::Kind::snooze: break;
+    }
+    return lifecycle::is_wait_mark(due_at) ? To::wait : To::snooze;
 }
 
 Job::Job(

@@ -33,25 +33,23 @@ struct Decision {
         no_resources, // it could not start, for lack of system resources or of the cancel requests
         dropped,      // its delivery was destroyed unsettled
         no_dead_letter, // retried, because the subscription has no dead letter to move it to
-        cancelled,      // a request names it; it is released unless `cancellation` is set
+        cancelled,      // a request names it; it is released unless `termination` is set
     };
 
-    // The settlement that carries out an operator's requests.
-    struct Cancellation {
+    // A settlement that ends the job without an outcome: it is cancelled, deleted or expired.
+    struct Termination {
         sql::Statement change;
-        claim::Ending ending;
-        claim::Effects effects; // remove the requests
+        lifecycle::Event event;
+        claim::Effects effects = {}; // remove the operator's requests
     };
 
     std::optional<Outcome> outcome = {}; // empty: release the job in place
     Reason reason = Reason::normal;
     Timestamp due_at = {};                              // for retry_after and snooze
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
-    std::shared_ptr<const Cancellation> cancellation = {};
+    std::shared_ptr<const Termination> termination = {};
 
-    // Empty if the job goes back to the queue.
-    [[nodiscard]] std::optional<claim::Ending> ending() const noexcept;
-    [[nodiscard]] bool parks() const noexcept { return due_at == parked_time; }
+    [[nodiscard]] lifecycle::Event event() const noexcept;
 };
 
 // What a feature outside the core keeps for one delivery. A job without one costs it nothing.
@@ -61,10 +59,13 @@ public:
     // Called before the handler. Only the first call may send statements. If it throws Error, the job
     // is released.
     virtual void prepare() = 0;
-    // Once this is true, the job is parked without using an attempt, whatever its handler does.
+    // Once this is true, the job waits without using an attempt, whatever its handler does.
     [[nodiscard]] virtual bool waits() const noexcept = 0;
+    // Whether the job must not start, because it never has and its deadline has passed.
+    [[nodiscard]] virtual bool is_overdue() const = 0;
     // These two are called for the settlement, on any thread, and must not block.
-    virtual void add_effects(const Decision& decision, claim::Effects& effects) noexcept = 0;
+    virtual void add_effects(
+        const Decision& decision, bool has_run, claim::Effects& effects) noexcept = 0;
     virtual void committed(const Decision& decision) noexcept = 0;
 };
 

@@ -98,6 +98,7 @@ void JobPolicies::add(const KindOptions& kind, const JobPolicy& policy) {
     if (kind.is_fallback && std::exchange(has_fallback_, true))
         throw Error(ErrorCode::invalid_config, "two handlers take all other kinds: remove one");
     if (kind.is_fallback) fallback_ = policy;
+    if (policy.expires) has_deadlines_ = true;
     if (policy.max_attempts) attempt_limits_.insert(*policy.max_attempts);
     if (policy.timeout)
         shortest_timeout_ = std::min(*policy.timeout, shortest_timeout_.value_or(*policy.timeout));

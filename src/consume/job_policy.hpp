@@ -32,6 +32,7 @@ struct JobPolicy {
     Backoff backoff = {};
     std::optional<std::chrono::milliseconds> timeout = {};
     std::chrono::milliseconds stuck_after = {};
+    std::optional<std::chrono::milliseconds> expires = {};
     decltype(JobOptions::on_failure) on_failure = {};
     MiddlewareList middleware = {};
     HandlerCall call = {}; // null for a batch handler, and for an unknown kind
@@ -68,6 +69,7 @@ public:
     [[nodiscard]] std::optional<std::chrono::milliseconds> shortest_timeout() const noexcept {
         return shortest_timeout_;
     }
+    [[nodiscard]] bool has_deadlines() const noexcept { return has_deadlines_; }
 
 private:
     void add(const KindOptions& kind, const JobPolicy& policy);
@@ -75,6 +77,7 @@ private:
     std::unordered_map<std::string, JobPolicy> by_kind_;
     JobPolicy fallback_;
     bool has_fallback_ = false;
+    bool has_deadlines_ = false;
     std::set<int> attempt_limits_;
     std::optional<std::chrono::milliseconds> shortest_timeout_;
 };

@@ -45,7 +45,9 @@ void JobSupervisor::interrupt_cancelled() const {
 }
 
 void JobSupervisor::report_cancelled(const Job& job) const {
-    const auto text = fmt::format("job {} was {}", rowq::to_string(job.id()), cancelled_message);
+    const auto text = fmt::format(
+        "job {} was {}", rowq::to_string(job.id()),
+        lifecycle::reserved_error(lifecycle::State::cancelled));
     reporter_.report({.kind = Event::Kind::cancelled, .text = text}, &job);
 }
 
@@ -62,7 +64,7 @@ std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) 
         if (!tables || !sql::supports_effect(queue_.table, request.effect))
             throw Error(ErrorCode::schema, "this subscription cannot complete the request");
         const control::QueueCanceller canceller(
-            queue_, config_.table, request.effect,
+            queue_, config_.table, request.effect, config_.effects,
             queue_.database.lock_limits(std::chrono::milliseconds(500)));
         const auto found = canceller->look(job.id(), request.fingerprint, now).result;
         if (found == CancelResult::not_found || found == CancelResult::finished) continue;
@@ -70,15 +72,27 @@ std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) 
         removals.push_back(tables->request_removal(request.id));
     }
     if (!effect) return std::nullopt;
+    auto decision = termination(job, control::event_of(*effect), *effect, std::move(removals));
+    decision.reason = Decision::Reason::cancelled;
+    return decision;
+}
+
+Decision JobSupervisor::expiry(const Job& job) const {
+    return termination(job, lifecycle::Event::expire, sql::cancel_effect(queue_.table), {});
+}
+
+Decision JobSupervisor::termination(
+    const Job& job, lifecycle::Event event, sql::CancelEffect effect,
+    claim::Effects effects) const {
     const auto catalog = queue_.schema->catalog();
-    return Decision{
-        .reason = Decision::Reason::cancelled,
+    const auto state = lifecycle::find(lifecycle::State::running, event)->to.value();
+    return {
         .failure = query::failure_record(
             queue_.table, queue_.plan.settlement.failure_limits,
-            {job.attempt(), now, cancelled_message}),
-        .cancellation = std::make_shared<const Decision::Cancellation>(Decision::Cancellation{
-            sql::cancel_claimed({queue_.dialect, queue_.table, catalog}, *effect),
-            control::ending_of(*effect), std::move(removals)})};
+            {.attempt = job.attempt(), .time = queue_.clock.now(), .state = state}),
+        .termination = std::make_shared<const Decision::Termination>(Decision::Termination{
+            sql::cancel_claimed({queue_.dialect, queue_.table, catalog}, effect), event,
+            std::move(effects)})};
 }
 
 // A job that starts after this call cannot time out before the shortest timeout has passed.

@@ -44,11 +44,17 @@ public:
     // subscription's description lacks the columns for the request.
     [[nodiscard]] std::optional<Decision> cancellation(const Job& job, Time since) const;
     void report_cancelled(const Job& job) const;
+    // Returns the decision that ends a job which has not started by its deadline.
+    [[nodiscard]] Decision expiry(const Job& job) const;
 
     // Interrupts and reports the jobs that have timed out. Returns when to call again.
     [[nodiscard]] Time check_timeouts(Time now) const;
 
 private:
+    [[nodiscard]] Decision termination(
+        const Job& job, lifecycle::Event event, sql::CancelEffect effect,
+        claim::Effects effects) const;
+
     const SubscriptionConfig& config_;
     const claim::Queue& queue_;
     const Reporter& reporter_;

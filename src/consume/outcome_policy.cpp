@@ -55,10 +55,11 @@ bool ends_sequence(const Execution& one) {
 }
 
 // The decision for a job whose attachment makes it wait, which overrides any other.
-std::optional<Decision> parking(const Job& job) {
+std::optional<Decision> suspension(const Job& job) {
     if (job.attachment() == nullptr || !job.attachment()->waits()) return std::nullopt;
     return Decision{
-        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal, parked_time};
+        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal,
+        lifecycle::waiting_time};
 }
 
 // The read-only delivery that on_failure() sees.
@@ -112,7 +113,8 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     }
     if (auto* attachment = job.attachment()) try {
             attachment->prepare();
-            if (auto parked = parking(job)) return parked;
+            if (auto waiting = suspension(job)) return waiting;
+            if (attachment->is_overdue()) return supervisor_.expiry(job);
         } catch (const Error& error) {
             reporter_.report_error(queue_.located(error, job.id()), job.attempt());
             delivery_history_.delay(job, std::chrono::seconds(control::is_outage(error) ? 1 : 10));
@@ -261,7 +263,7 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 }
 
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
-    if (const auto parked = parking(job)) return *parked;
+    if (const auto waiting = suspension(job)) return *waiting;
     if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
     if (!job.error_message.empty() && outcome != ack()) {
         const auto chosen = outcome == retry() ? std::nullopt : std::optional(outcome);
@@ -273,13 +275,13 @@ Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool inter
 }
 
 Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) {
-    if (const auto parked = parking(job)) return *parked;
+    if (const auto waiting = suspension(job)) return *waiting;
     if (dynamic_cast<const Undecodable*>(&error) != nullptr) return after_decode_error(job, error);
     return after_handler_failure(job, error, is_interrupted(job));
 }
 
 Decision OutcomePolicy::after_drop(const Job& job) {
-    if (const auto parked = parking(job)) return *parked;
+    if (const auto waiting = suspension(job)) return *waiting;
     if (job.cancelled()) return {.reason = Reason::cancelled};
     return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
@@ -332,7 +334,7 @@ Decision OutcomePolicy::with_failure(
 std::optional<Decision> OutcomePolicy::after_exception(
     const Execution& execution, const std::exception& error, bool interrupted) {
     const Job& job = *execution.job;
-    if (auto parked = parking(job)) return execution.delivery ? parked : std::nullopt;
+    if (auto waiting = suspension(job)) return execution.delivery ? waiting : std::nullopt;
     if (!execution.delivery) { // the handler had already settled it or passed it on
         reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
         return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include "consume/job.hpp"
 #include "consume/job_policy.hpp"
+#include "control/transitions.hpp"
 #include "table/description.hpp"
 
 #include <rowq/detail/handler.hpp>
@@ -20,6 +21,7 @@ struct SubscriptionConfig {
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
     Attach attach = {};                           // set by start()
+    control::TransitionEffects effects = {};      // set by start()
     JobPolicies policies = {};                    // set by start()
     std::optional<Id> only_job = {};              // see Broker::run_job()
 

@@ -47,24 +47,26 @@ TableSpec without_filter(TableSpec table, const claim::Queue& queue, const sql::
 
 } // namespace
 
-claim::Ending ending_of(sql::CancelEffect effect) noexcept {
-    return effect == sql::CancelEffect::remove ? claim::Ending::deleted : claim::Ending::cancelled;
+lifecycle::Event event_of(sql::CancelEffect effect) noexcept {
+    return effect == sql::CancelEffect::remove ? lifecycle::Event::remove
+                                               : lifecycle::Event::cancel;
 }
 
 QueueCanceller::QueueCanceller(
     const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-    db::RunOptions limits)
+    TransitionEffects effects, db::RunOptions limits)
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
-      canceller_(queue.database, view_, effect, limits, queue.shards) {}
+      canceller_(queue.database, view_, effect, std::move(effects), limits, queue.shards) {}
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-    db::RunOptions limits, std::shared_ptr<query::ShardMap> shards)
+    TransitionEffects effects, db::RunOptions limits, std::shared_ptr<query::ShardMap> shards)
     : database_(database),
-      t_(view.t),
+      view_(view),
       effect_(effect),
+      effects_(std::move(effects)),
       limits_(limits),
       statements_(sql::cancel_statements(view, effect)),
       shards_(std::move(shards)) {
@@ -97,9 +99,9 @@ CancelResult JobCanceller::complete(
 }
 
 JobCanceller::Attempt JobCanceller::attempt(
-    const Id& id, std::int64_t fingerprint, Timestamp now, const claim::Effects& effects) const {
+    const Id& id, std::int64_t fingerprint, Timestamp now, const claim::Effects& more) const {
     const auto failure = query::failure_record(
-        t_.table, sql::failure_limits(t_), {.time = now, .message = cancelled_message});
+        t_.table, sql::failure_limits(t_), {.time = now, .state = lifecycle::State::cancelled});
     auto job = look(id, fingerprint, now);
     const auto expected = job.result;
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
@@ -110,13 +112,16 @@ JobCanceller::Attempt JobCanceller::attempt(
     ClaimGuard guard(database_, t_);
     bool changed = false;
     const auto change = [&](db::Transaction& transaction) {
-        if (shards_ && !effects.empty())
+        if (shards_ && !more.empty())
             shards_->require_two_phase_commit(query::run_in(transaction), bucket);
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
         job.result = held ? CancelResult::requested : examine(locked, job.fingerprint).result;
         if (job.result != expected) return transaction.finish({});
+        auto effects =
+            effects_on(effects_, transaction, view_, event_of(effect_), {&job.id, 1}, now);
+        effects.insert(effects.end(), more.begin(), more.end());
         changed = query::run_in(transaction)(query::bind(statements_.change, inputs)).affected > 0;
         return transaction.finish(changed ? claim::effect_calls(effects) : std::vector<db::Call>());
     };
@@ -147,7 +152,8 @@ JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t 
     const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));
     if (state == JobState::running && as_bool(row.at(0, leased_column)) == true)
         job.result = CancelResult::requested;
-    if (effect_ != Effect::remove && is_finished(state)) job.result = CancelResult::finished;
+    if (!lifecycle::allows(lifecycle::state_of(state), event_of(effect_)))
+        job.result = CancelResult::finished;
     return job;
 }
 

@@ -3,13 +3,14 @@
 
 #include "claim/queue.hpp"
 #include "control/shared_state.hpp"
+#include "control/transitions.hpp"
 #include "sql/cancel.hpp"
 
 #include <rowq/admin.hpp>
 
 namespace rowq::detail::control {
 
-[[nodiscard]] claim::Ending ending_of(sql::CancelEffect effect) noexcept;
+[[nodiscard]] lifecycle::Event event_of(sql::CancelEffect effect) noexcept;
 
 // A job in flight is never changed behind its worker's back. That would let the next job of a FIFO
 // group start too early, or let a late ack hit a new job that reuses the id. Admin and workers both
@@ -20,7 +21,8 @@ class JobCanceller {
 public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-        db::RunOptions limits, std::shared_ptr<query::ShardMap> shards = {});
+        TransitionEffects effects, db::RunOptions limits,
+        std::shared_ptr<query::ShardMap> shards = {});
 
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
@@ -30,10 +32,10 @@ public:
         std::string queue = {};
     };
     // A job that does not match `fingerprint`, unless that is 0, counts as not found. Throws Error.
-    // `effects` commit with the change.
+    // `more` commits with the change and its effects.
     [[nodiscard]] Attempt attempt(
         const Id& id, std::int64_t fingerprint, Timestamp now,
-        const claim::Effects& effects = {}) const;
+        const claim::Effects& more = {}) const;
     // Like attempt(), but only reads the row, so it does not notice row and advisory locks.
     [[nodiscard]] Attempt look(const Id& id, std::int64_t fingerprint, Timestamp now) const;
     // Attempts a stored request, and removes it unless the result is `requested`.
@@ -47,8 +49,10 @@ private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
 
     db::Database& database_;
-    const sql::TableSql& t_;
+    const sql::JobView& view_;
+    const sql::TableSql& t_ = view_.t;
     sql::CancelEffect effect_;
+    TransitionEffects effects_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
     std::shared_ptr<query::ShardMap> shards_; // null without buckets
@@ -61,7 +65,7 @@ public:
     // `table` is the description that the subscription was given.
     QueueCanceller(
         const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-        db::RunOptions limits);
+        TransitionEffects effects, db::RunOptions limits);
     QueueCanceller(const QueueCanceller&) = delete;
     QueueCanceller& operator=(const QueueCanceller&) = delete;
 

@@ -25,6 +25,7 @@ void add_queue(QueueStats& sum, const QueueStats& queue) {
     add_count(sum.retrying, queue.retrying);
     add_count(sum.waiting, queue.waiting);
     add_count(sum.cancelled, queue.cancelled);
+    add_count(sum.expired, queue.expired);
     add_count(sum.done, queue.done);
     add_count(sum.dead, queue.dead);
     if (queue.running)

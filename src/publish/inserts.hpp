@@ -84,9 +84,8 @@ public:
     // lock rows. An Error undoes the push.
     [[nodiscard]] virtual claim::Effects effects_for(
         db::Transaction& in, std::span<const Job> jobs) = 0;
-    // Likewise, for the existing jobs that a unique push has kept in place of its own, or deleted.
-    [[nodiscard]] virtual claim::Effects effects_for_existing(
-        db::Transaction& in, std::span<const Id> kept, std::span<const Id> replaced) = 0;
+    // Throws Error if a unique push must not keep these existing jobs in place of its own.
+    virtual void check_duplicates(db::Transaction& in, std::span<const Id> kept) = 0;
     // Not called if the application commits the transaction itself.
     virtual void committed() noexcept = 0;
 };

@@ -300,19 +300,26 @@ std::shared_ptr<const Failure> failure_record(
     const FailedAttempt& failed) {
     constexpr std::size_t max_message_bytes = 2'000;
     constexpr std::size_t max_name_bytes = 255;
-    const auto [attempt, time, message, left_queue] = failed;
+    const auto [attempt, time, message, left_queue, state] = failed;
+    const auto reserved = lifecycle::reserved_error(state);
     const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
         return printable(shortened_error(text, max_bytes), limits.character_bytes);
+    };
+    const auto error_within = [&](std::size_t max_bytes) {
+        if (!reserved.empty()) return std::string(reserved);
+        auto text = fitted(failed.message, max_bytes);
+        const auto changed = lifecycle::unreserved(text);
+        return changed == text ? text : shortened(changed, max_bytes);
     };
     auto failure = std::make_shared<Failure>();
     failure->attempt = std::min(attempt, limits.attempt);
 
-    failure->last_error = fitted(message, std::min(max_message_bytes, limits.last_error_bytes));
+    failure->last_error = error_within(std::min(max_message_bytes, limits.last_error_bytes));
     if (!table.has(Role::errors)) return failure;
     nlohmann::json entry{
         {"time", format_timestamp(time) + "Z"},
         {"worker", fitted(worker_name(), max_name_bytes)},
-        {"message", fitted(message, max_message_bytes)}};
+        {"message", error_within(max_message_bytes)}};
     if (attempt > 0) entry["attempt"] = attempt;
     if (!left_queue.empty()) entry["queue"] = fitted(left_queue, max_name_bytes);
     failure->entry = entry.dump();

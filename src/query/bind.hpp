@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "lifecycle/encoding.hpp"
 #include "sql/plan.hpp"
 #include "sql/statement.hpp"
 #include "sql/table_sql.hpp"
@@ -158,8 +159,10 @@ void require_two_phase_commit(
 struct FailedAttempt {
     int attempt = 0; // 0: unknown
     Timestamp time;
-    std::string_view message;
+    std::string_view message = {};
     std::string_view left_queue = {}; // the queue that the job leaves for a dead-letter queue
+    // The state in which the job ends. If that has a reserved error, it replaces `message`.
+    lifecycle::State state = lifecycle::State::dead;
 };
 
 // Cleans and truncates the text, so that the table's columns can store it.

@@ -60,62 +60,10 @@ BulkStatements bulk_change(
     return statements;
 }
 
-// The job meets the filter and, unless that names a state, is in one of these base states.
-Sql matches_in_state(
-    const JobView& view, const JobFilter& filter, std::initializer_list<JobState> bases) {
+// The job meets the filter and, unless that names a state, is in one that allows the event.
+Sql matches_for(const JobView& view, const JobFilter& filter, lifecycle::Event event) {
     if (filter.state) return matches_filter(view, filter);
-    std::vector<Sql> states;
-    for (const JobState base : bases) states.push_back(has_base_state(view, base));
-    return conjunction({"(" + separated(states, " OR ") + ")", matches_filter(view, filter)});
-}
-
-// A job that was waiting waits again. COALESCE gives the placeholders the column's type.
-Sql redriven_due_time(const TableSql& t) {
-    Sql now = t.time(Role::due_at, Parameter::now);
-    if (!can_park(t)) return now;
-    return "CASE WHEN " + is_parked(t) + " THEN COALESCE(" + due_time_value(t, parked_time) + ", " +
-           t.column(Role::due_at) + ") ELSE " + now + " END";
-}
-
-// The value that a redrive gives the column with this role. Empty if it keeps its value.
-Sql redriven_value(const TableSql& t, Role role, bool moves) {
-    switch (role) {
-    case Role::unique_slot: return redriven_slot(t, moves);
-    case Role::attempt: return std::to_string(t.table.first_attempt());
-    case Role::due_at: return redriven_due_time(t);
-    case Role::status: return constant(t.table.value(Status::pending));
-    case Role::locked_until:
-    case Role::locked_by:
-    case Role::processed_at:
-    case Role::failed_at: return "NULL";
-    default: return {};
-    }
-}
-
-Sql redrive_update(const TableSql& t, bool moves) {
-    std::vector<Sql> assignments;
-    if (moves) assignments.push_back(t.equals(Role::queue, Parameter::destination));
-    for (const auto& column : t.table.columns()) {
-        const Sql value = redriven_value(t, column.role, moves);
-        if (!value.empty()) assignments.push_back(t.equals(column.role, value));
-    }
-    return "UPDATE " + t.name + " SET " + separated(assignments, ", ");
-}
-
-Sql redrive_copy(const TableSql& from, const TableSql& to) {
-    std::vector<std::string> names;
-    std::vector<Sql> values;
-    for (const auto& column : to.catalog.columns) {
-        if (column.computed) continue;
-        const auto* described = to.table.find_named(column.name);
-        names.push_back(to.dialect.quote(column.name));
-        const Sql value =
-            redriven_value(to, described == nullptr ? Role::data : described->role, true);
-        values.push_back(value.empty() ? names.back() : value);
-    }
-    return "INSERT INTO " + to.name + " (" + joined(names, ", ") + ")" +
-           Sql(to.dialect.bulk_syntax().override_ids) + " SELECT " + separated(values, ", ") +
-           " FROM " + from.name;
+    return conjunction({allows_event(view, event), matches_filter(view, filter)});
 }
 
 // One condition for each column that may tell when a job ended, the most exact first.
@@ -160,18 +108,16 @@ Sql is_deletable(const JobView& view, const JobFilter& filter, std::optional<Tim
 
 BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
-    const Sql due = t.equals(Role::due_at, t.time(Role::due_at, Parameter::now));
     return bulk_change(
-        t, matches_in_state(view, filter, {JobState::scheduled}),
-        {"UPDATE " + t.name + " SET " + due}, RowChange::keeps_keys);
+        t, matches_for(view, filter, lifecycle::Event::retry_now),
+        {change_to(t, lifecycle::State::due)}, RowChange::keeps_keys);
 }
 
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const auto effect = cancel_effect(view.t.table);
     const auto* key = key_for_lists(view.t, row_change(effect));
     auto statements = bulk_change(
-        view.t,
-        matches_in_state(view, filter, {JobState::due, JobState::scheduled, JobState::waiting}),
+        view.t, matches_for(view, filter, lifecycle::Event::cancel),
         {cancel_change(view.t, effect, key)}, row_change(effect), "NULL", key);
     statements.changes_queued_jobs = true;
     return statements;
@@ -182,7 +128,7 @@ BulkStatements move_statements(
     const JobView& view, const JobFilter& filter, const std::string& to) {
     const TableSql& t = view.t;
     const Sql condition = conjunction(
-        {matches_in_state(view, filter, {JobState::due, JobState::scheduled, JobState::waiting}),
+        {matches_for(view, filter, lifecycle::Event::move),
          "(" + queue_of_job(t) + " = " + Sql::value(to) + ") IS NOT TRUE"});
     Sql update = "UPDATE " + t.name + " SET " + t.equals(Role::queue, Sql::value(to));
     if (t.has(Role::unique_slot))
@@ -209,8 +155,8 @@ Statement deletion_page(
 BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
     auto statements = bulk_change(
-        view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name},
-        RowChange::removes_key);
+        view.t, is_deletable(view, filter, ended_by),
+        {change_to(view.t, lifecycle::State::deleted)}, RowChange::removes_key);
     statements.changes_queued_jobs = is_queued(filter.state.value_or(JobState::due));
     return statements;
 }
@@ -218,7 +164,7 @@ BulkStatements delete_statements(
 BulkStatements redrive_statements(
     const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination) {
     const TableSql& t = view.t;
-    Sql condition = matches_in_state(view, filter, {JobState::dead});
+    Sql condition = matches_for(view, filter, lifecycle::Event::redrive);
     if (view.is_dead_letter_table)
         return bulk_change(
             t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name}, RowChange::removes_key);

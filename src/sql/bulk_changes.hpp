@@ -19,6 +19,7 @@ struct BulkStatements {
     bool changes_queued_jobs = false; // these may be running; see control::ClaimGuard
 };
 
+// Makes the jobs due at Parameter::due_at.
 [[nodiscard]] BulkStatements retry_statements(const JobView& view, const JobFilter& filter);
 
 // Records Inputs::failure.
@@ -40,7 +41,7 @@ struct BulkStatements {
 [[nodiscard]] BulkStatements move_statements(
     const JobView& view, const JobFilter& filter, const std::string& to);
 
-// Makes dead jobs due at Parameter::now, or waiting if they are parked, at attempt 1.
+// Makes dead jobs due at Parameter::now, or waiting if they have a wait mark, at attempt 1.
 // `home` is the job table, to which the jobs of
 // a dead-letter table return. Unless the caller `has_destination` for all jobs, a dead letter
 // returns to the queue in its failure history, and is skipped if there is none.

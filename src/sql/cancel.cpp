@@ -9,30 +9,6 @@
 
 namespace rowq::detail::sql {
 
-CancelEffect cancel_effect(const TableSpec& table) noexcept {
-    if (table.has_dead_state()) return CancelEffect::mark_dead;
-    return table.keeps_done_jobs() ? CancelEffect::mark_done : CancelEffect::discard;
-}
-
-bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept {
-    if (effect == CancelEffect::mark_dead) return table.has_dead_state();
-    return effect != CancelEffect::mark_done || table.keeps_done_jobs();
-}
-
-RowChange row_change(CancelEffect effect) noexcept {
-    const bool deletes = effect == CancelEffect::discard || effect == CancelEffect::remove;
-    return deletes ? RowChange::removes_key : RowChange::keeps_keys;
-}
-
-Sql cancel_change(const TableSql& t, CancelEffect effect, const CatalogIndex* index) {
-    if (row_change(effect) == RowChange::removes_key) return "DELETE FROM " + t.name;
-    const Status status = effect == CancelEffect::mark_dead ? Status::dead : Status::done;
-    // Only the workers know whether they run the keys in strict order, which needs NOT NULL.
-    const bool may_block = t.table.keyed() && !t.table.fifo() && !t.nullable(Role::partition_key);
-    return "UPDATE " + t.hinted(index) + " SET " +
-           separated({set_finished(t, status, may_block), set_failure(t)}, ", ");
-}
-
 Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
     const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
     return t.statement(

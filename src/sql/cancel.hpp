@@ -1,22 +1,9 @@
 // The statements that cancel or delete jobs on an operator's request.
 #pragma once
 
-#include "sql/job_view.hpp"
+#include "sql/state_changes.hpp"
 
 namespace rowq::detail::sql {
-
-// What happens to a job's row. Only `remove` applies to done and dead jobs.
-enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove };
-
-// The effect of cancelling: the dead state if the table has one, and otherwise that of drop().
-[[nodiscard]] CancelEffect cancel_effect(const TableSpec& table) noexcept;
-// Whether the description has the columns for this effect.
-[[nodiscard]] bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept;
-[[nodiscard]] RowChange row_change(CancelEffect effect) noexcept;
-
-// An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure, and uses `index`.
-[[nodiscard]] Sql cancel_change(
-    const TableSql& t, CancelEffect effect, const CatalogIndex* index = nullptr);
 
 // The change as the settlement of the worker that holds the job.
 [[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);

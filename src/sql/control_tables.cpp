@@ -110,6 +110,11 @@ std::vector<Migration> ControlSql::migrations() const {
             {{"scope", "(scope)", ""},
              {"ticket", "(table_name, ticket)", "ticket > 0"},
              {"check_us", "(table_name, check_us)", ""}}));
+    add(wakeups_table,
+        {create(
+            wakeups_table, {table, "due_us bigint NOT NULL", id,
+                            "subjects " + pick("bytea", "blob", "blob") + " NOT NULL",
+                            "PRIMARY KEY (table_name, due_us, id)"})});
     return steps;
 }
 

@@ -60,21 +60,22 @@ Sql mentions_text(const TableSql& t, const std::string& text) {
 // Tells the jobs in a substate from the others in its base state.
 Sql substate_test(const TableSql& t, JobState substate) {
     if (substate == JobState::deferred) return t.column(Role::unique_slot) + " > 0";
-    if (substate == JobState::cancelled) return has_last_error(t, cancelled_message);
+    if (base_state(substate) == JobState::dead)
+        return has_last_error(t, lifecycle::reserved_error(lifecycle::state_of(substate)));
     if (t.has(Role::attempt)) return t.attempt_number() + " > 1";
     return not_true(has_last_error(t, ""));
 }
 
 } // namespace
 
-std::optional<JobState> substate_of(const JobView& view, JobState base) {
+std::vector<JobState> substates_of(const JobView& view, JobState base) {
     const TableSpec& table = view.t.table;
-    if (base == JobState::due && table.has(Role::unique_slot)) return JobState::deferred;
+    if (base == JobState::due && table.has(Role::unique_slot)) return {JobState::deferred};
     if (base == JobState::scheduled && (table.has(Role::attempt) || table.records_failures()))
-        return JobState::retrying;
-    if (base == JobState::dead && table.records_failures() && !view.cancelled_as_dead)
-        return JobState::cancelled;
-    return std::nullopt;
+        return {JobState::retrying};
+    if (base == JobState::dead && table.records_failures() && !view.all_failed_as_dead)
+        return {JobState::cancelled, JobState::expired};
+    return {};
 }
 
 // MySQL's timestamp and 32-bit integers end in 2038 or 2106. SQLite's integers have 64 bits.
@@ -91,8 +92,8 @@ Sql due_time_value(const TableSql& t, Timestamp time) {
 
 Sql is_parked(const TableSql& t) {
     if (!can_park(t)) return "false";
-    return "(" + t.column(Role::due_at) + " BETWEEN " + due_time_value(t, parked_time) + " AND " +
-           due_time_value(t, parked_time_end) + ")";
+    return "(" + t.column(Role::due_at) + " BETWEEN " + due_time_value(t, lifecycle::waiting_time) +
+           " AND " + due_time_value(t, lifecycle::last_wait_mark) + ")";
 }
 
 bool records_state(const TableSpec& table, RowState state) {
@@ -139,12 +140,61 @@ Sql in_state(const TableSql& t, RowState state) {
 
 Sql has_job_state(const JobView& view, JobState state) {
     const JobState base = base_state(state);
-    const auto substate = substate_of(view, base);
-    if (!substate) return state == base ? has_base_state(view, base) : "false";
-    const Sql test = substate_test(view.t, *substate);
-    // IS TRUE keeps planners from choosing an index by the test.
-    return conjunction(
-        {has_base_state(view, base), state == base ? not_true(test) : "(" + test + ") IS TRUE"});
+    std::vector conditions{has_base_state(view, base)};
+    for (const JobState substate : substates_of(view, base)) {
+        const Sql test = substate_test(view.t, substate);
+        // IS TRUE keeps planners from choosing an index by the test.
+        if (substate == state) return conjunction({conditions.front(), "(" + test + ") IS TRUE"});
+        conditions.push_back(not_true(test));
+    }
+    return state == base ? conjunction(conditions) : "false";
+}
+
+// An event that is allowed in a base state is also allowed in its substates, unless it is a claim.
+Sql allows_event(const JobView& view, lifecycle::Event event) {
+    std::vector<Sql> states;
+    for (const JobState state : lifecycle::unclaimed_states_for(event)) {
+        if (state == base_state(state)) states.push_back(has_base_state(view, state));
+    }
+    return "(" + separated(states, " OR ") + ")";
+}
+
+Sql may_have_marker(const TableSql& t) {
+    if (t.find(Role::headers) == nullptr) return "false";
+    return t.as_text(t.column(Role::headers)) + " LIKE '%" +
+           std::string(lifecycle::Marker::header) + "%'";
+}
+
+Sql marked_headers(const TableSql& t) {
+    if (t.find(Role::headers) == nullptr) return "NULL";
+    return "CASE WHEN " + may_have_marker(t) + " THEN " + t.as_text(t.column(Role::headers)) +
+           " END";
+}
+
+// A ClientSession may key rows by column name, so each expression has its own.
+Sql select_stored_jobs(const JobView& view, std::string_view from) {
+    const TableSql& t = view.t;
+    const Sql due_at = t.has(Role::due_at) ? t.column(Role::due_at) : "NULL";
+    const Sql created_at =
+        t.has(Role::created_at) ? t.dialect.stable_text(t.column(Role::created_at)) : "''";
+    const Sql key = groups_by_key(t.table.ordering()) && t.table.keyed()
+                        ? t.dialect.stable_text(t.column(Role::partition_key))
+                        : "''";
+    const Sql columns = separated(
+        {t.id, job_state(view) + " AS rowq_state", queue_of_job(t) + " AS rowq_queue",
+         due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
+         last_error_of_job(t) + " AS rowq_error", key + " AS rowq_key",
+         marked_headers(t) + " AS rowq_headers"},
+        ", ");
+    return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));
+}
+
+// IS TRUE keeps this a lookup by id.
+Statement select_marked_jobs(const JobView& view, std::span<const Id> ids) {
+    const TableSql& t = view.t;
+    return t.statement(
+        select_stored_jobs(view) +
+        where({id_among(t, ids), either_of(may_have_marker(t), is_parked(t)) + " IS TRUE"}));
 }
 
 Sql has_base_state(const JobView& view, JobState base) {
@@ -179,9 +229,10 @@ Sql job_state(const JobView& view) {
     };
     const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
     const auto refined = [&](JobState base) -> Sql {
-        const auto substate = substate_of(view, base);
-        if (!substate) return state_number(base);
-        return unless(substate_test(view.t, *substate), *substate, state_number(base));
+        Sql state = state_number(base);
+        for (const JobState substate : substates_of(view, base))
+            state = unless(substate_test(view.t, substate), substate, state);
+        return state;
     };
     const auto queued = [&](const Sql& state) -> Sql {
         if (moved.empty()) return state;

@@ -1,7 +1,8 @@
-// A table's jobs as rowq::Admin shows them: the states of their rows, corrected for dead letters
-// and heartbeats.
+// Recognises the states of a table's jobs: from their rows, corrected for dead letters and
+// heartbeats. lifecycle/encoding.hpp explains the special values.
 #pragma once
 
+#include "lifecycle/encoding.hpp"
 #include "sql/table_sql.hpp"
 
 #include <rowq/admin.hpp>
@@ -20,9 +21,9 @@ enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 // The condition that a row is in the state; empty if all are. Ignores the table's `where`.
 [[nodiscard]] Sql in_state(const TableSql& t, RowState state);
 
-// The condition that a row is parked; see parked_time. "false" if the table cannot park jobs.
+// The condition that a row has a wait mark. "false" if the table cannot store one.
 [[nodiscard]] Sql is_parked(const TableSql& t);
-// Whether the table has a due_at column whose type can store parked_time.
+// Whether the table has a due_at column whose type can store a wait mark.
 [[nodiscard]] bool can_park(const TableSql& t);
 // A placeholder with this time, for the due_at column.
 [[nodiscard]] Sql due_time_value(const TableSql& t, Timestamp time);
@@ -33,27 +34,40 @@ struct JobView {
     bool is_dead_letter_table = false;  // all queued jobs are dead
     // The jobs that heartbeats report. They are running if their rows look due.
     std::vector<RunningJob> running = {};
-    bool cancelled_as_dead = false; // for retention, which treats both alike
+    bool all_failed_as_dead = false; // for retention, which treats cancelled and expired jobs alike
 
     [[nodiscard]] bool has_dead_letters() const noexcept {
         return is_dead_letter_table || !dead_letter_queue.empty();
     }
 };
 
-// No index tells deferred jobs from due ones, retrying from scheduled, or cancelled from dead. The
-// first of each pair is a substate, and scans know only the second, its base state.
+// No index tells deferred jobs from due ones, retrying from scheduled, or cancelled and expired from
+// dead. The former are substates, and scans know only the latter, their base states.
 [[nodiscard]] constexpr JobState base_state(JobState state) noexcept {
     if (state == JobState::deferred) return JobState::due;
     if (state == JobState::retrying) return JobState::scheduled;
-    return state == JobState::cancelled ? JobState::dead : state;
+    return state == JobState::cancelled || state == JobState::expired ? JobState::dead : state;
 }
 // Empty if the state has no substate, or the table lacks the columns to recognize it.
-[[nodiscard]] std::optional<JobState> substate_of(const JobView& view, JobState base);
-// Like has_job_state(), but includes the substate.
+[[nodiscard]] std::vector<JobState> substates_of(const JobView& view, JobState base);
+// Like has_job_state(), but includes the substates.
 [[nodiscard]] Sql has_base_state(const JobView& view, JobState base);
 
 // The condition that a job is in the state. Never empty. Ignores the table's `where`.
 [[nodiscard]] Sql has_job_state(const JobView& view, JobState state);
+
+// The condition that the event can happen to a job, and that no worker is known to hold it.
+[[nodiscard]] Sql allows_event(const JobView& view, lifecycle::Event event);
+
+// The condition that a job's headers may have a lifecycle::Marker. Never empty.
+[[nodiscard]] Sql may_have_marker(const TableSql& t);
+// An expression for the headers if they may, and otherwise NULL.
+[[nodiscard]] Sql marked_headers(const TableSql& t);
+
+// "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
+[[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});
+// Selects those of the jobs whose transitions may have effects: they have a marker or a wait mark.
+[[nodiscard]] Statement select_marked_jobs(const JobView& view, std::span<const Id> ids);
 
 // An expression for a job's JobState, as a number.
 [[nodiscard]] Sql job_state(const JobView& view);

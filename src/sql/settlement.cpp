@@ -2,6 +2,7 @@
 #include "sql/settlement.hpp"
 
 #include "sql/column_types.hpp"
+#include "sql/state_changes.hpp"
 
 #include <fmt/format.h>
 
@@ -118,28 +119,6 @@ Sql clear_lease(const TableSql& t, const Sql& lease) {
 Sql set_requeued(const TableSql& t) {
     return t.table.fifo() ? clear_lease(t)
                           : t.equals(Role::status, constant(t.table.value(Status::pending)));
-}
-
-// With a status, the columns locked_at and locked_by go on recording when and where the job ran.
-Sql set_finished(const TableSql& t, Status status, bool may_block) {
-    const Role marker = status == Status::done ? Role::processed_at : Role::failed_at;
-    // A dead job that blocks its FIFO group keeps its key, so that it is first again after a redrive.
-    const bool keeps_key = status == Status::dead && (may_block || t.table.dead_head_blocks());
-    const Sql slot =
-        keeps_key ? "CASE WHEN " + t.equals(Role::unique_slot, "0") + " THEN 0 END" : "NULL";
-    const auto set_now = [&](Role role) { return t.equals(role, t.time(role, Parameter::now)); };
-    const bool shares_time = status == Status::dead && t.table.dead_sets_processed_at();
-    const Sql ended = separated(
-        {set_now(marker), shares_time ? set_now(Role::processed_at) : Sql(),
-         t.equals(Role::unique_slot, slot)},
-        ", ");
-    const bool keeps_lease = status == Status::done && t.table.keeps_locked_at();
-    if (!t.table.has(status)) return separated({ended, keeps_lease ? Sql() : clear_lease(t)}, ", ");
-    const auto* lease = t.table.find(Role::locked_until);
-    const Sql holder = lease == nullptr        ? t.set_locked_by()
-                       : lease->is_lease_start ? Sql()
-                                               : t.equals(Role::locked_until, "NULL");
-    return separated({t.status_is(status), ended, holder}, ", ");
 }
 
 Sql set_last_attempt(const TableSql& t) {

@@ -25,9 +25,6 @@ namespace rowq::detail::sql {
 // A WHERE clause that matches one row by id and by its lease token or stamp, if it has one.
 [[nodiscard]] Sql where_claimed_row(const TableSql& t);
 [[nodiscard]] Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments);
-// The SET list that marks a job as done or dead, in a table that keeps such jobs. `may_block`: a dead
-// job may block its group, although the description does not say so.
-[[nodiscard]] Sql set_finished(const TableSql& t, Status status, bool may_block = false);
 // The SET list that leaves the number of its last attempt in a job that has no next one.
 [[nodiscard]] Sql set_last_attempt(const TableSql& t);
 // The SET list that ends a lease and makes the job pending again. Empty for other strategies.

@@ -1,9 +1,8 @@
 #include "sql/workflow.hpp"
 
+#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
-#include "sql/cancel.hpp"
-#include "sql/column_types.hpp"
-#include "sql/unique_keys.hpp"
+#include "sql/state_changes.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -55,15 +54,24 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     const auto promise = promise_columns(), wait = wait_columns();
     add_promises = inserts(promises_, promise, 2, {});
     replace_promises = inserts(promises_, promise, 2, Names(promise).subspan(2));
-    // MySQL's assignments see the earlier ones, so the column of the condition comes last.
+    // An outcome in the job's dead-letter queue does not change its result. MySQL's assignments see
+    // the earlier ones, so the column of the condition comes last.
+    const auto incoming = [&](const char* column) {
+        return fmt::format(
+            fmt::runtime(control_.pick("excluded.{}", "VALUES({})", "excluded.{}")), column);
+    };
     resolve_promises = inserts(
         promises_, promise, 2,
         std::vector<std::string>{"state", "value", "changed_us", "check_us", "dead_letter"},
         fmt::format(
-            "({}.dead_letter = {} IS NULL) IS NOT TRUE", promises_table,
-            control_.pick(
-                "excluded.queue AND excluded.dead_letter", "VALUES(queue) AND VALUES(dead_letter)",
-                "excluded.queue AND excluded.dead_letter")));
+            "({0}.dead_letter = {1} AND ({2} IS NULL OR {3} <> {4})) IS NOT TRUE", promises_table,
+            incoming("queue"), incoming("dead_letter"), incoming("state"),
+            state_code(ResultState::dead)));
+    add_wakeup = std::make_shared<const std::vector<db::Query>>(
+        1, db::Query(fmt::format(
+               "INSERT INTO {} (due_us, id, subjects, table_name) VALUES ({}, {}, {}, {})",
+               control_.qualified(wakeups_table), t_.dialect.placeholder(1),
+               t_.dialect.placeholder(2), t_.dialect.placeholder(3), control_.job_table_key())));
     add_waits = inserts(waits_, wait, 3, {});
     replace_waits = inserts(waits_, wait, 3, Names(wait).subspan(3));
 }
@@ -112,7 +120,7 @@ db::Parameters WorkflowSql::values(const Promise& promise) {
         null_if_empty(promise.group),
         null_if_empty(promise.queue),
         null_if_empty(promise.kind),
-        null_if_empty(promise.dead_letter)};
+        null_if_empty(promise.note)};
 }
 
 db::Parameters WorkflowSql::values(const Wait& wait) {
@@ -120,7 +128,7 @@ db::Parameters WorkflowSql::values(const Wait& wait) {
         wait.job,
         wait.scope,
         static_cast<std::int64_t>(wait.relation),
-        wait.ticket,
+        wait.version,
         wait.ordinal,
         wait.until ? in_microseconds(*wait.until) : Value(),
         in_microseconds(wait.due_at),
@@ -134,7 +142,7 @@ std::vector<Promise> WorkflowSql::read_promises(const db::Result& rows) {
         const auto row = rows.row(i);
         const auto text = [&](std::size_t column) { return as_text(row[column]).value_or(""); };
         found.push_back(
-            {text(0), text(1), stored_enum(row[2], ResultState::deleted, ResultState::pending),
+            {text(0), text(1), stored_enum(row[2], ResultState::expired, ResultState::pending),
              as_text(row[3]), clamped_time<microseconds>(row[4]),
              std::chrono::floor<milliseconds>(
                  clamped_time<milliseconds>(row[5]).time_since_epoch()),
@@ -226,6 +234,24 @@ Statement WorkflowSql::count_members(const std::string& group) const {
         where({"job_group = " + Sql::value(group), in_table_}) + " GROUP BY state");
 }
 
+// One index probe per state, all in one snapshot. Without the equal columns in ORDER BY, MySQL would
+// sort the members.
+Statement WorkflowSql::blocking_members(Names group_scopes) const {
+    using enum ResultState;
+    std::vector<std::string> probes;
+    for (const auto state : {pending, dropped, dead, cancelled, deleted, expired})
+        probes.push_back(fmt::format(
+            "(SELECT '{state}' || scope FROM {promises}{hint}"
+            " WHERE job_group = SUBSTR(rowq_group.scope, {start}) AND state = {state} AND {table}"
+            " ORDER BY job_group DESC, state DESC, ordinal DESC LIMIT 1)",
+            fmt::arg("state", state_code(state)), fmt::arg("promises", promises_),
+            fmt::arg("hint", control_.pick("", " FORCE INDEX (rowq_promises_job_group)", "")),
+            fmt::arg("start", scope::group.size() + 1), fmt::arg("table", in_table_)));
+    return t_.statement(
+        "SELECT scope, COALESCE(" + joined(probes, ", ") + ") FROM " + promises_ +
+        " AS rowq_group" + where({is_named_in("scope", group_scopes), in_table_}));
+}
+
 Statement WorkflowSql::promises_to_check(Timestamp now, std::size_t limit) const {
     return t_.statement(
         promises_where(table_key_ + " AND check_us <= " + time_value(now)) + " ORDER BY check_us" +
@@ -235,9 +261,10 @@ Statement WorkflowSql::promises_to_check(Timestamp now, std::size_t limit) const
 Statement WorkflowSql::change_state(const Promise& promise, ResultState expected) const {
     return t_.statement(
         "UPDATE " + promises_ + " SET state = " + state_code(promise.state) +
-        ", value = " + Sql::value(bytes_or_null(promise.value)) + ", changed_us = " +
-        time_value(promise.changed_at) + ", check_us = " + time_value(promise.check_at) +
-        where_key(promise) + " AND state + 0 = " + state_code(expected));
+        ", dead_letter = NULL, value = " + Sql::value(bytes_or_null(promise.value)) +
+        ", changed_us = " + time_value(promise.changed_at) +
+        ", check_us = " + time_value(promise.check_at) + where_key(promise) +
+        " AND state + 0 = " + state_code(expected));
 }
 
 Statement WorkflowSql::remove_step(const Promise& step) const {
@@ -277,16 +304,11 @@ Statement WorkflowSql::needed_scopes(Names scopes) const {
         control_.pick("", " LOCK IN SHARE MODE", ""));
 }
 
-Statement WorkflowSql::parked_jobs(std::int64_t ticket, std::size_t limit) const {
+Statement WorkflowSql::active_waits_from(std::int64_t version, std::size_t limit) const {
     return t_.statement(
         "SELECT ticket, job_id FROM " + waits_ +
-        where({"ticket > 0", "ticket <= " + Sql::value(ticket), table_key_}) +
+        where({"ticket > 0", "ticket <= " + Sql::value(version), table_key_}) +
         " ORDER BY ticket DESC" + limited_to(limit));
-}
-
-Statement WorkflowSql::next_wait_check() const {
-    return t_.statement(
-        "SELECT check_us FROM " + waits_ + where({table_key_}) + " ORDER BY check_us LIMIT 1");
 }
 
 Statement WorkflowSql::waits_to_check(Timestamp now, std::size_t limit) const {
@@ -295,22 +317,35 @@ Statement WorkflowSql::waits_to_check(Timestamp now, std::size_t limit) const {
         " ORDER BY check_us DESC" + limited_to(limit));
 }
 
-Statement WorkflowSql::end_waits(const std::string& job, Timestamp check_at) const {
+Statement WorkflowSql::end_waits(
+    const std::string& job, Timestamp check_at, std::optional<std::int64_t> version) const {
+    const Sql is_active = version ? "ticket + 0 = " + Sql::value(*version) : "ticket + 0 > 0";
     return t_.statement(
         "UPDATE " + waits_ + " SET ticket = 0, check_us = " + time_value(check_at) +
-        where({"job_id = " + Sql::value(job), "ticket + 0 > 0", in_table_}));
+        where({"job_id = " + Sql::value(job), is_active, in_table_}));
 }
 
-Statement WorkflowSql::postpone(const Promise& promise, Timestamp check_at) const {
+// The hints keep MySQL from scanning the table, and waiting for every lock in it.
+Statement WorkflowSql::postpone_promises(Names scopes, Timestamp now, Timestamp check_at) const {
     return t_.statement(
-        "UPDATE " + promises_ + " SET check_us = " + time_value(check_at) + where_key(promise) +
-        " AND check_us + 0 <= " + time_value(promise.check_at));
+        "UPDATE " + promises_ + control_.pick("", " FORCE INDEX (PRIMARY)", "") +
+        " SET check_us = " + time_value(check_at) +
+        where({is_named_in("scope", scopes), "check_us + 0 <= " + time_value(now), in_table_}));
+}
+
+Statement WorkflowSql::postpone_ended_waits(Names jobs, Timestamp now, Timestamp check_at) const {
+    return t_.statement(
+        "UPDATE " + waits_ + control_.pick("", " FORCE INDEX (PRIMARY)", "") +
+        " SET check_us = " + time_value(check_at) +
+        where(
+            {is_named_in("job_id", jobs), "ticket + 0 <= 0", "check_us + 0 <= " + time_value(now),
+             in_table_}));
 }
 
 Statement WorkflowSql::postpone(const Wait& wait, Timestamp check_at) const {
     return t_.statement(
         "UPDATE " + waits_ + " SET check_us = " + time_value(check_at) + where_key(wait) +
-        " AND check_us + 0 <= " + time_value(wait.check_at));
+        " AND ticket + 0 = " + Sql::value(wait.version));
 }
 
 Statement WorkflowSql::remove(const Promise& promise) const {
@@ -327,48 +362,26 @@ Statement WorkflowSql::remove(const Wait& wait) const {
 
 Statement WorkflowSql::select_jobs(
     std::span<const Id> ids, Lock lock, std::string_view from) const {
-    // A ClientSession may key rows by column name, so each expression has its own.
-    const Sql due_at = t_.has(Role::due_at) ? t_.column(Role::due_at) : "NULL";
-    const Sql created_at =
-        t_.has(Role::created_at) ? t_.dialect.stable_text(t_.column(Role::created_at)) : "''";
-    const Sql key = groups_by_key(table_.ordering()) && table_.keyed()
-                        ? t_.dialect.stable_text(t_.column(Role::partition_key))
-                        : "''";
-    const Sql columns = separated(
-        {t_.id, job_state({t_}) + " AS rowq_state", queue_of_job(t_) + " AS rowq_queue",
-         due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
-         last_error_of_job(t_) + " AS rowq_error", key + " AS rowq_key"},
-        ", ");
     return t_.statement(
-        "SELECT " + columns + " FROM " + (from.empty() ? t_.name : t_.dialect.quote_table(from)) +
-        where({id_among(t_, ids)}) +
+        select_stored_jobs({t_}, from) + where({id_among(t_, ids)}) +
         (lock == Lock::none ? "" : t_.lock_or_skip(RowChange::keeps_keys)));
 }
 
-Statement WorkflowSql::update_job(const Sql& update) const {
-    return t_.statement(update + where({t_.equals(Role::id, Parameter::id)}));
+Statement WorkflowSql::select_markers(std::span<const Id> ids) const {
+    std::vector<Sql> list;
+    for (std::size_t i = 0; i < std::bit_ceil(ids.size()); ++i) {
+        const Id& id = ids[std::min(i, ids.size() - 1)];
+        list.push_back(Sql::value(
+            table_.has_binary_ids() ? Value(parse_uuid(rowq::to_string(id)).value_or(Bytes()))
+                                    : parameter(id)));
+    }
+    return t_.statement(
+        "SELECT " + t_.id + ", " + marked_headers(t_) + " AS rowq_headers FROM " + t_.name +
+        " WHERE " + t_.id + " IN (" + separated(list, ", ") + ")");
 }
 
-Statement WorkflowSql::set_due_time(Timestamp due_at) const {
-    return update_job(
-        "UPDATE " + t_.name + " SET " + t_.equals(Role::due_at, due_time_value(t_, due_at)));
-}
-
-Statement WorkflowSql::doom() const {
-    return update_job(
-        cancel_change(t_, CancelEffect::mark_dead) + ", " +
-        t_.equals(Role::due_at, due_time_value(t_, doomed_time)));
-}
-
-Statement WorkflowSql::revive() const {
-    std::vector assignments{
-        t_.equals(Role::due_at, due_time_value(t_, parked_time)),
-        t_.equals(Role::failed_at, "NULL"), t_.equals(Role::processed_at, "NULL")};
-    if (t_.has(Role::status))
-        assignments.push_back(t_.equals(Role::status, constant(table_.value(Status::pending))));
-    if (t_.has(Role::unique_slot))
-        assignments.push_back(t_.equals(Role::unique_slot, redriven_slot(t_, false)));
-    return update_job("UPDATE " + t_.name + " SET " + separated(assignments, ", "));
+Statement WorkflowSql::change_job(lifecycle::State state) const {
+    return t_.statement(change_to(t_, state) + where({t_.equals(Role::id, Parameter::id)}));
 }
 
 } // namespace rowq::detail::sql

@@ -1,4 +1,4 @@
-// The rows and statements of rowq_promises and rowq_waits, and those that park and wake jobs.
+// The rows and statements of rowq_promises and rowq_waits, and those on their jobs.
 #pragma once
 
 #include "sql/control_tables.hpp"
@@ -37,7 +37,9 @@ struct Promise {
     std::string group = {};   // the rest describes a job, whose row may be gone
     std::string queue = {};
     std::string kind = {};
-    std::string dead_letter = {}; // the queue or table to which it was moved when it died
+    // For a dead job, the queue or table to which it was moved. For a done one, why its value was not
+    // kept. The column is named dead_letter.
+    std::string note = {};
 };
 
 // A row of rowq_waits. It outlasts the wait, to keep the promise from expiring.
@@ -50,16 +52,14 @@ struct Wait {
     std::string job = {};
     std::string scope = {};
     Relation relation = Relation::awaits;
-    // Not 0 while the job is parked for this wait. Each parking has its own; see Store::next_ticket().
-    std::int64_t ticket = 0;
+    // Not 0 while the wait is active. It differs each time that the job begins to wait; see
+    // Store::next_serial(). The column is named ticket.
+    std::int64_t version = 0;
     std::int64_t ordinal = 0;
     std::optional<Timestamp> until = {}; // the timeout
     Timestamp due_at = {};               // the job is not due before this, even if its wait ends
     Timestamp check_at = {};             // the timeout, or when retention looks at it next
 };
-
-// Marks a parked job that has died because of its parents, and so may be revived without a redrive.
-inline constexpr Timestamp doomed_time = parked_time + std::chrono::hours(12);
 
 // The statements carry their values. Lists have one placeholder per element, so that they also work
 // through an application's own client. Rows are changed one per statement, by primary key: MySQL
@@ -105,6 +105,9 @@ public:
         const std::string& group, std::span<const ResultState> states, std::size_t limit) const;
     // Selects for each state of a group's members: the state, their number and their latest change.
     [[nodiscard]] Statement count_members(const std::string& group) const;
+    // Selects each of these groups' scopes, with a pending member or else a failed one. The member is
+    // the digit of its state followed by its scope, or NULL if all members are done.
+    [[nodiscard]] Statement blocking_members(Names group_scopes) const;
     [[nodiscard]] Statement promises_to_check(Timestamp now, std::size_t limit) const;
     // Writes the state, value and times, if the row still has the state `expected`.
     [[nodiscard]] Statement change_state(const Promise& promise, ResultState expected) const;
@@ -113,34 +116,39 @@ public:
 
     [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;
     [[nodiscard]] Statement parent_waits_of(const std::string& job) const;
-    [[nodiscard]] Statement waiting_for(Names scopes) const;   // selects the parked jobs' ids
+    [[nodiscard]] Statement waiting_for(Names scopes) const;   // selects the waiting jobs' ids
     [[nodiscard]] Statement needed_scopes(Names scopes) const; // those that have a wait
-    // Selects the ticket and id of parked jobs, in descending order from `ticket`.
-    [[nodiscard]] Statement parked_jobs(std::int64_t ticket, std::size_t limit) const;
-    [[nodiscard]] Statement next_wait_check() const;
+    // Selects the version and job of active waits, in descending order from `version`.
+    [[nodiscard]] Statement active_waits_from(std::int64_t version, std::size_t limit) const;
     // Newest first, so that a timeout does not queue behind the backlog of retention.
     [[nodiscard]] Statement waits_to_check(Timestamp now, std::size_t limit) const;
-    [[nodiscard]] Statement end_waits(const std::string& job, Timestamp check_at) const;
+    // With a `version`, leaves the waits alone if the job has begun to wait again.
+    [[nodiscard]] Statement end_waits(
+        const std::string& job, Timestamp check_at, std::optional<std::int64_t> version = {}) const;
 
-    // These do nothing if the row's check_at has changed since it was read.
-    [[nodiscard]] Statement postpone(const Promise& promise, Timestamp check_at) const;
+    // These two change only the rows whose check_at is not after `now`.
+    [[nodiscard]] Statement postpone_promises(
+        Names scopes, Timestamp now, Timestamp check_at) const;
+    [[nodiscard]] Statement postpone_ended_waits(
+        Names jobs, Timestamp now, Timestamp check_at) const;
+    // These do nothing if the row has changed since it was read.
     [[nodiscard]] Statement postpone(const Wait& wait, Timestamp check_at) const;
     [[nodiscard]] Statement remove(const Promise& promise) const;
     [[nodiscard]] Statement remove(const Wait& wait) const;
 
-    // Selects id, JobState, queue, due time, creation time as text, last error and ordered key.
-    // Ignores the table's `where`. `from`: a dead-letter table to read instead.
+    // See select_stored_jobs(). Ignores the table's `where`.
     [[nodiscard]] Statement select_jobs(
         std::span<const Id> ids, Lock lock = {}, std::string_view from = {}) const;
-    // These change the job Parameter::id. doom() records Inputs::failure.
-    [[nodiscard]] Statement set_due_time(Timestamp due_at) const;
-    [[nodiscard]] Statement doom() const;
-    [[nodiscard]] Statement revive() const;
+    // Selects the id and marked_headers() of these jobs.
+    [[nodiscard]] Statement select_markers(std::span<const Id> ids) const;
+    // Applies change_to() to the job Parameter::id.
+    [[nodiscard]] Statement change_job(lifecycle::State state) const;
 
     Inserts add_promises;     // keeps an existing row, which is then not counted as changed
     Inserts replace_promises; // for a push: a row with this key is that of an earlier job
-    Inserts resolve_promises; // for a settlement, unless it is one in the job's dead-letter queue
+    Inserts resolve_promises; // for a transition, unless it is one in the job's dead-letter queue
     Inserts add_waits, replace_waits;
+    Inserts add_wakeup; // of one row; see wakeup_values()
 
 private:
     [[nodiscard]] Inserts inserts(
@@ -148,7 +156,6 @@ private:
         std::string_view condition = {}) const;
     [[nodiscard]] Sql where_key(const Promise& promise) const;
     [[nodiscard]] Sql where_key(const Wait& wait) const;
-    [[nodiscard]] Statement update_job(const Sql& update) const;
 
     const ControlSql control_;
     const TableSpec table_;

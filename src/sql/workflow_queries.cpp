@@ -39,22 +39,6 @@ Statement select_cancellable_members(const WorkflowSql& w, const std::string& gr
         " ORDER BY ordinal DESC");
 }
 
-// The hint keeps MySQL from scanning the table, and waiting for every lock in it. A member's promise
-// stays as long as its group, so retention need not look at it any earlier.
-Statement cancel_promises(const WorkflowSql& w, WorkflowSql::Names scopes, Timestamp now) {
-    std::vector<Sql> list;
-    for (const auto& one : scopes) list.push_back(Sql::value(one));
-    return w.table().statement(
-        "UPDATE " + w.control().qualified(promises_table) +
-        w.control().pick("", " FORCE INDEX (PRIMARY)", "") + " SET " +
-        has_result_state(ResultState::cancelled) +
-        ", value = " + Sql::value(copy_bytes(cancelled_message)) +
-        ", changed_us = " + Sql::value(std::int64_t{now.time_since_epoch().count()}) +
-        where(
-            {"scope IN (" + separated(list, ", ") + ")",
-             "(" + has_result_state(ResultState::pending) + ") IS TRUE", w.in_table()}));
-}
-
 Statement select_steps(
     const WorkflowSql& w, const std::string& job, std::size_t value_bytes, std::size_t limit) {
     return first_rows_of(

@@ -11,10 +11,6 @@ namespace rowq::detail::sql {
 // Selects the scopes of a group's members that are pending or may have been redriven, newest first.
 [[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
 
-// Resolves those of these promises that are pending, after their jobs have been cancelled.
-[[nodiscard]] Statement cancel_promises(
-    const WorkflowSql& w, WorkflowSql::Names scopes, Timestamp now);
-
 // Selects a job's steps, newest first: the name, the beginning of the value, whether there is a
 // value, and the time in microseconds.
 [[nodiscard]] Statement select_steps(

@@ -18,11 +18,6 @@
 
 namespace rowq::detail {
 
-// A waiting job is parked: its due time lies on 1 January 2200, which no delay reaches. So no claim
-// takes it, whatever program or version sends it.
-inline constexpr Timestamp parked_time = std::chrono::sys_days(std::chrono::year(2200) / 1 / 1);
-inline constexpr Timestamp parked_time_end = parked_time + std::chrono::days(1);
-
 // Converts between times and the values that a column stores for them.
 // The default encoding stores a time unchanged.
 struct TimeEncoding {

@@ -1,5 +1,6 @@
 // Implements rowq::Broker by forwarding to BrokerCore, and plugs in what is built on the core.
 #include "broker/broker_core.hpp"
+#include "workflow/effects.hpp"
 #include "workflow/workflow.hpp"
 
 #include <rowq/broker.hpp>
@@ -89,6 +90,9 @@ const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
 }
 PushEffects::Source push_effects_of(Broker& broker, const TableSpec& table) {
     return workflow::push_effects(broker, table);
+}
+control::TransitionEffects control::transition_effects_of(Broker& broker, const TableSpec& table) {
+    return workflow::transition_effects(std::make_shared<workflow::Store>(broker, table));
 }
 } // namespace detail
 

@@ -1,6 +1,7 @@
-// The push of jobs that keep a result, have parents or belong to a group.
+// The push of jobs that keep a result, have parents or a deadline, or belong to a group.
 #include "base/value_conversions.hpp"
 #include "workflow/run.hpp"
+#include "workflow/wakeups.hpp"
 #include "workflow/workflow.hpp"
 
 #include <fmt/format.h>
@@ -18,10 +19,11 @@ bool has_parents(const PushOptions& options) {
 }
 
 bool is_plain(const PushOptions& options) {
-    return !options.keep_result && !options.group && !has_parents(options) && !options.run_anyway;
+    return !options.keep_result && !options.group && !has_parents(options) && !options.run_anyway &&
+           !options.expires;
 }
 
-// A dependent is inserted as parked. If its parents turn out to be done, it is woken before the commit.
+// A dependent is inserted as waiting. If its parents turn out to be done, it is woken before the commit.
 class WorkflowPush final : public PushEffects {
 public:
     WorkflowPush(
@@ -34,7 +36,7 @@ public:
             if (!is_plain(options))
                 options.headers =
                     plan.marker.added_to(options.headers ? options.headers->text() : "{}");
-            if (plan.marker.has_parents) options.due_at = parked_time;
+            if (plan.marker.has_parents) options.due_at = lifecycle::waiting_time;
             marked.push_back({one.queue, options, {store_->described(), one.queue, options, 1}});
         }
         settings = std::move(marked);
@@ -51,7 +53,8 @@ public:
         }
         Effects effects;
         for (const auto& group : groups) join_group(in, group);
-        const auto known = hold(in, {parents.begin(), parents.end()});
+        auto known = hold(in, {parents.begin(), parents.end()});
+        Reader(*store_, &in).omit_reused_ids(known);
         for (const auto& one : parents) {
             if (!known.contains(one) ||
                 (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
@@ -64,15 +67,18 @@ public:
         });
         for (const auto& job : jobs) add_promise(job, effects);
         for (const auto& job : jobs) add_waits(job, known, effects);
+        for (const auto& job : jobs) {
+            if (const auto deadline = plan_of(job).marker.expires_at)
+                recheck_job(*store_, store_->key_of(job.id), effects, deadline);
+        }
         if (pusher_) link_to_pusher(*pusher_, jobs, effects);
         return effects;
     }
 
-    // A replacement takes the place of a member. A job from outside cannot stand in for one.
-    claim::Effects effects_for_existing(
-        db::Transaction& in, std::span<const Id> kept, std::span<const Id> replaced) override {
+    // The job group would not wait for an existing job that is not its member.
+    void check_duplicates(db::Transaction& in, std::span<const Id> kept) override {
         const auto& group = plans_.front().marker.group;
-        if (group.empty()) return {};
+        if (group.empty()) return;
         Names scopes;
         for (const auto& id : kept) scopes.push_back(scope::of(scope::job, store_->key_of(id)));
         auto known = hold(in, scopes);
@@ -83,15 +89,9 @@ public:
                     "not wait for it: put the group's name into the key",
                     scope::subject(one), group));
         }
-        Effects effects;
-        for (const auto& id : replaced)
-            effects.push_back(store_->bound(sql_.leave_group(
-                {.scope = scope::of(scope::job, store_->key_of(id)), .group = group},
-                store_->now())));
-        return effects;
     }
 
-    void committed() noexcept override { resolve_now(*store_, {.jobs = std::move(parked_)}); }
+    void committed() noexcept override { resolve_now(*store_, rechecks_); }
 
 private:
     struct Plan {
@@ -106,13 +106,26 @@ private:
         return plans_[plans_.size() > 1 ? job.index : 0];
     }
 
+    [[nodiscard]] Timestamp due_time(const PushOptions& options) const {
+        return options.due_at.value_or(now_ + options.delay.value_or(std::chrono::seconds(0)));
+    }
+
     void check(const PushOptions& options) const {
         const auto& table = sql_.table().table;
         if (!table.has(Role::headers))
-            store_->reject("a job with a result, parents or a group is marked by a header, but the "
-                           "table's description has no headers column: add one");
+            store_->reject(
+                "a job with a result, parents, a group or a deadline is marked by a header, "
+                "but the table's description has no headers column: add one");
         if (options.keep_result)
             store_->check_duration("the time to keep a result", *options.keep_result);
+        if (options.expires) {
+            store_->check_duration("the time until a job expires", *options.expires);
+            store_->require_steps();
+            if (now_ + *options.expires <= std::max(due_time(options), now_))
+                store_->reject(
+                    "the job would expire before it is due: `expires` (--expires) counts from "
+                    "the push, so make it longer than the delay");
+        }
         for (const auto& group : {options.group, options.after_group}) {
             if (group) store_->check_name("a job group", *group);
         }
@@ -120,7 +133,7 @@ private:
             store_->reject(
                 "run_anyway (--run-anyway) is for a job with parents: name them, or omit it");
         if (!has_parents(options)) return;
-        store_->require_parking();
+        store_->require_waiting();
         if (options.after.size() > max_parents)
             store_->reject(
                 fmt::format("a job can have at most {} parents: use a job group", max_parents));
@@ -135,16 +148,18 @@ private:
     [[nodiscard]] Plan plan_for(const Inserts::Settings& settings) const {
         const auto& options = settings.options;
         check(options);
-        const auto now = store_->now();
-        const auto due_at =
-            options.due_at.value_or(now + options.delay.value_or(std::chrono::seconds(0)));
         Plan plan{
-            .marker = {options.keep_result, has_parents(options), options.group.value_or("")},
+            .marker =
+                {.keep_result = options.keep_result,
+                 .result_is_optional = options.group && !options.keep_result,
+                 .has_parents = has_parents(options),
+                 .group = options.group.value_or("")},
             .relation = options.run_anyway ? Wait::Relation::after_any : Wait::Relation::after,
-            .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_at, now),
+            .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_time(options), now_),
             .queue = settings.queue,
             .kind = shortened(options.kind.value_or(""), max_name_bytes)};
-        if (options.group && !options.keep_result) plan.marker.keep_result = default_keep_result;
+        if (plan.marker.result_is_optional) plan.marker.keep_result = default_keep_result;
+        if (options.expires) plan.marker.expires_at = now_ + *options.expires;
         for (const auto& parent : options.after) {
             auto name = scope::of(scope::job, store_->key_of(parent));
             if (std::ranges::count(plan.parents, name) == 0)
@@ -171,30 +186,15 @@ private:
             state == ResultState::cancelled ? "cancelled" : "complete"));
     }
 
-    // The promise of a redriven member may still say that it is dead. On a server, the broker reads the
-    // jobs, because an application's client cannot send a list of ids.
+    // Plain SQL may have revived a member without changing its promise. On a server, the broker looks
+    // for that, because an application's client cannot send a list of ids.
     [[nodiscard]] bool has_unfinished_member(db::Transaction& in, const std::string& group) const {
         if (store_->read(in, sql_.sample_members(group, std::array{ResultState::pending}, 1))
                 .rows() > 0)
             return true;
-        bool found = false;
-        for_each_page(
-            WorkflowSql::read_promises(store_->read(in, store_->select_revivable_members(group))),
-            [&](auto page) {
-                std::vector<Id> ids;
-                for (const auto& one : page)
-                    ids.push_back(store_->id_of(scope::subject(one.scope)));
-                const auto select = sql_.select_jobs(ids);
-                const auto rows = store_->read_jobs(
-                    store_->database()->pool() != nullptr ? store_->read(select)
-                                                          : store_->read(in, select));
-                for (const auto& one : page) {
-                    const auto row = rows.find(scope::subject(one.scope));
-                    found |= row != rows.end() && !is_finished(row->second.state) &&
-                             (one.dead_letter.empty() || row->second.queue != one.dead_letter);
-                }
-            });
-        return found;
+        Reader reader(*store_, store_->database()->pool() != nullptr ? nullptr : &in);
+        const auto member = reader.find_blocking_member(group);
+        return member && member->state == ResultState::pending;
     }
 
     // Keeps retention away until the commit. On MySQL, the second read takes the locks, and also sees
@@ -227,7 +227,7 @@ private:
                                        .changed_at = now,
                                        .keep = *plan.marker.keep_result,
                                        .check_at = now + default_keep_result,
-                                       .ordinal = store_->next_ticket(),
+                                       .ordinal = store_->next_serial(),
                                        .group = plan.marker.group,
                                        .queue = plan.queue,
                                        .kind = plan.kind}));
@@ -242,9 +242,9 @@ private:
         Wait wait{
             .job = store_->key_of(job.id),
             .relation = plan.relation,
-            .ticket = is_ready ? 0 : store_->next_ticket(),
+            .version = is_ready ? 0 : store_->next_serial(),
             .due_at = plan.due_at,
-            .check_at = store_->now() + recheck_interval};
+            .check_at = is_ready ? now_ + recheck_interval : never_checked};
         for (const auto& parent : plan.parents) {
             if (parent == scope::of(scope::job, wait.job))
                 store_->reject("a job cannot be its own parent");
@@ -253,9 +253,10 @@ private:
             effects.push_back(Store::insert(sql_.replace_waits, wait));
         }
         if (is_ready)
-            effects.push_back(store_->bound(sql_.set_due_time(plan.due_at), {.id = job.id}));
-        else if (parked_.size() < page_size) // the sweep begins with the others
-            parked_.insert(wait.job);
+            return effects.push_back(store_->bound(
+                sql_.change_job(lifecycle::State::due), {.id = job.id, .due_at = plan.due_at}));
+        recheck_job(*store_, wait.job, effects);
+        if (rechecks_.size() < page_size) rechecks_.insert(scope::of(recheck_prefix, wait.job));
     }
 
     // A job that pushes children in a step may await them much later.
@@ -267,7 +268,7 @@ private:
             if (!marker.keep_result) continue;
             wait.scope = marker.group.empty() ? scope::of(scope::job, store_->key_of(job.id))
                                               : scope::of(scope::group, marker.group);
-            wait.ordinal = store_->next_ticket();
+            wait.ordinal = store_->next_serial();
             if (linked.insert(wait.scope).second)
                 effects.push_back(Store::insert(sql_.add_waits, wait));
         }
@@ -275,9 +276,10 @@ private:
 
     const std::shared_ptr<Store> store_;
     const WorkflowSql& sql_;
+    const Timestamp now_ = store_->now();
     const std::optional<Id> pusher_ = Run::in_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
-    std::set<std::string> parked_;
+    std::set<std::string> rechecks_;
 };
 
 } // namespace

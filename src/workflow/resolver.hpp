@@ -1,42 +1,25 @@
-// Ends waits: makes a parked job due, lets it die with its parent, or revives it with that parent.
+// The background work for the waiting jobs of one table, in a broker that has workers for it.
 //
-// A job is parked in the transaction that writes its waits, and woken in the one that ends them.
-// Whoever parks a job or resolves a promise commits first and then looks at the other side, so one of
-// the two sees both. A sweep over all parked jobs finds what a crash or another program has left.
+// Once a second, one statement asks whether anything is due. While nothing is, that is all:
+// - Wake-ups. The process that locks one consumes it. A worker that has committed one does so at once.
+// - Timeouts of waits.
+// - The sweep, which finds what plain SQL has changed without leaving a wake-up. The processes of the
+//   table take turns, and together check one page of waits every five seconds.
 #pragma once
 
 #include "runtime/service.hpp"
-#include "workflow/store.hpp"
+#include "workflow/wake_pass.hpp"
+
+#include <rowq/observer.hpp>
 
 namespace rowq::detail::workflow {
 
-struct Verdict {
-    enum class Kind : std::uint8_t { waits, ready, doomed };
-    Kind kind = Kind::ready;
-    std::string reason = {}; // why it is doomed
-};
-
-// Decides without I/O about a job with these waits. `outcomes` is the result of Store::outcomes().
-[[nodiscard]] Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp now);
-
-// Where a wait may have ended.
-struct Hints {
-    std::set<std::string> scopes = {}; // promises that have changed
-    std::set<std::string> jobs = {};   // jobs that were parked
-
-    [[nodiscard]] bool empty() const noexcept { return scopes.empty() && jobs.empty(); }
-};
-
-// Follows hints on the calling thread, for a process that may have no workers. Call it after the
-// commit. If it fails, the sweep does its work.
-void resolve_now(Store& store, Hints hints) noexcept;
-
-// The services of a job table that has workers in this broker. Thread safe.
+// Thread safe.
 class Resolver {
 public:
     struct Callbacks {
         std::function<bool()> has_control_tables;
-        std::function<void(const std::string&)> warn;
+        std::function<void(const Event&)> report;
     };
 
     Resolver(const runtime::Runtime& runtime, std::shared_ptr<Store> store, Callbacks callbacks);
@@ -45,8 +28,8 @@ public:
     void add_dead_letter_table(const std::string& name) { unregistered_tables_.insert(name); }
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
-    // `timeout`: that of a wait that has just begun.
-    void hint(Hints hints, std::optional<Timestamp> timeout = {});
+    // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
+    void notify(std::optional<Timestamp> timeout = {});
     // Does all work that is due, on the calling thread.
     void catch_up();
 
@@ -54,33 +37,38 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
+    void warn_if_jobs_wait(const Error& reason);
     void register_dead_letter_tables();
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
     void warn_once(std::string_view action, const Error& error);
     [[nodiscard]] Time resolve_due(Time now);
-    void follow(Hints hints);
-    bool check_timeouts();
-    void sweep(Time deadline);
-    [[nodiscard]] std::int64_t sweep_page(std::int64_t from);
+
+    // These three return true if wake-ups may be due.
+    [[nodiscard]] bool poll();
+    [[nodiscard]] bool consume_wakeups();
+    [[nodiscard]] bool sweep(const std::optional<std::string>& position);
+
+    void check_timeouts();
+    void resolve_or_isolate(const Names& jobs);
+    void report(const WakePass& pass);
     [[nodiscard]] Time prune(Time now);
 
     const std::shared_ptr<Store> store_;
     const Callbacks callbacks_;
 
-    std::mutex pass_mutex_; // held during a pass; guards the next members
+    std::mutex pass_mutex_; // held during a step; guards the next members
     std::set<std::string> unregistered_tables_;
-    Time next_sweep_ = {};
+    Time next_poll_ = {};
     Time next_search_ = {};
-    std::int64_t cursor_ = 0; // the ticket at which the sweep goes on; 0: at the newest
+    bool has_looked_for_waits_ = false;
     std::size_t changes_ = 0;
-    std::set<std::string> locked_; // jobs that the last pass had to skip
 
     std::mutex mutex_; // guards the next members
-    Hints hints_;
+    bool is_notified_ = false;
     Time next_pass_ = {};
-    Timestamp next_timeout_ = Timestamp::max();
-    std::set<std::string_view> failing_; // actions
+    Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
+    std::set<std::string_view> failing_;      // actions
 
     runtime::Service resolving_, pruning_;
 };

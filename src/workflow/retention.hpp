@@ -2,6 +2,7 @@
 //
 // A job needs its steps and waits while it may run again, and shows them while its result is kept. A
 // wait needs its promise, and a group its members. A row that is needed gets a later check_at.
+// Retention never looks at an active wait, and once a day at the other rows of a waiting or dead job.
 #pragma once
 
 #include "workflow/store.hpp"

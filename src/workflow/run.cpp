@@ -2,8 +2,8 @@
 
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
-#include "sql/column_types.hpp"
 #include "workflow/retention.hpp"
+#include "workflow/wakeups.hpp"
 
 #include <rowq/failure.hpp>
 
@@ -21,25 +21,10 @@ namespace {
 // pending again, the job starts afresh.
 constexpr std::string_view end_of_steps = "end";
 
-// Another attempt would produce the same value.
-void check_value_size(std::string_view what, std::size_t bytes) {
-    if (bytes <= max_value_bytes) return;
-    throw JobFailure(
-        fmt::format(
-            "{} has {} bytes, but the limit is {}: store it elsewhere, and return a reference to it",
-            what, bytes, max_value_bytes),
-        dead_letter());
-}
-
-ResultState result_state(claim::Ending ending) {
-    switch (ending) {
-    case claim::Ending::acked: return ResultState::done;
-    case claim::Ending::dropped: return ResultState::dropped;
-    case claim::Ending::dead: return ResultState::dead;
-    case claim::Ending::cancelled: return ResultState::cancelled;
-    case claim::Ending::deleted: break;
-    }
-    return ResultState::deleted;
+std::string too_large(std::string_view what, std::size_t bytes) {
+    return fmt::format(
+        "{} has {} bytes, but the limit is {}: store it elsewhere, and return a reference to it",
+        what, bytes, max_value_bytes);
 }
 
 } // namespace
@@ -55,72 +40,98 @@ std::optional<Id> Run::in_step(std::string_view table) {
     return running_step_->id_;
 }
 
-// That a job is due is only a hint that its parents have ended: anyone may have changed its due time.
 void Run::prepare() try {
     if (failure_) throw Error(*failure_);
     if (std::exchange(prepared_, true)) return;
-    const auto& sql = store_.statements();
-    if (!marker_.has_parents) return;
-    parents_ = WorkflowSql::read_waits(store_.read(sql.parent_waits_of(key_)));
-    std::ranges::sort(parents_, {}, &Wait::ordinal);
-    Names scopes;
-    for (const auto& wait : parents_) scopes.push_back(wait.scope);
-    if (judge(parents_, store_.outcomes(scopes), store_.now()).kind == Verdict::Kind::ready) return;
-    store_.require_parking();
-    park(parents_);
+    store_.statements();
+    if (marker_.has_parents) wait_for_parents();
+    if (marker_.expires_at && !suspended_) record_start();
 } catch (const Error& error) {
     failure_ = error;
     throw;
 }
 
-void Run::add_effects(const consume::Decision& decision, Effects& effects) noexcept {
-    if (!store_.is_open()) return; // the job has not run, so its row tells all
+// That a job is due is only a hint that its parents have ended: anyone may have changed its due time.
+void Run::wait_for_parents() {
+    parents_ = WorkflowSql::read_waits(store_.read(store_.statements().parent_waits_of(key_)));
+    std::ranges::sort(parents_, {}, &Wait::ordinal);
+    Names scopes;
+    for (const auto& wait : parents_) scopes.push_back(wait.scope);
+    if (judge(parents_, Reader(store_).outcomes(scopes), store_.now()).kind == Verdict::Kind::ready)
+        return;
+    store_.require_waiting();
+    begin_waiting(parents_);
+}
+
+// The attempt column cannot tell whether a job has started: a snooze uses no attempt, and a crash uses
+// one of each prefetched job. So the first start is stored like a step, before the handler runs.
+void Run::record_start() {
+    const std::lock_guard lock(steps_mutex_);
+    load_steps();
+    is_first_start_ = std::ranges::none_of(steps_, [&](const auto& step) {
+        const auto name = StepName::parse(step.first);
+        return name && name->incarnation == incarnation_;
+    });
+    if (!is_first_start_ || is_overdue()) return;
+    start_ = store_.step_promise(key_, {incarnation_.value(), StepName::Type::start, 0, ""});
+    store_.write({Store::insert(store_.statements().add_promises, *start_)});
+}
+
+bool Run::is_overdue() const { return is_first_start_ && marker_.is_overdue(store_.now()); }
+
+void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& effects) noexcept {
+    using enum lifecycle::Event;
+    if (!store_.is_open()) return; // the control tables cannot be used, so the row tells all
     const auto& sql = store_.statements();
-    const auto now = store_.now();
+    const auto event = decision.event();
     const std::lock_guard lock(mutex_);
-    if (decision.parks()) {
-        effects.push_back(store_.bound(sql.end_waits(key_, now + recheck_interval)));
-        for (const auto& wait : waits_) effects.push_back(Store::insert(sql.replace_waits, wait));
+    EventDetails details;
+    if (event == ack) details = std::move(result_);
+    if (event == die)
+        details = {decision.failure ? decision.failure->last_error : "", context_->dead_letter};
+    add_event_effects(
+        store_, event, {id_, lifecycle::State::running, queue_, marker_}, effects,
+        std::move(details));
+
+    if (event == wait) {
+        for (const auto& one : waits_) effects.push_back(Store::insert(sql.replace_waits, one));
     }
-    const auto ending = decision.ending();
-    if (has_steps_ && store_.described().keeps_done_jobs() &&
-        (ending == claim::Ending::acked || ending == claim::Ending::dropped)) {
+    if (start_ &&
+        !has_run) { // the wake-up for its deadline may have come while the start was stored
+        effects.push_back(store_.bound(sql.remove_step(*start_)));
+        recheck_job(store_, key_, effects);
+    }
+    if (has_steps_ && store_.described().keeps_done_jobs() && (event == ack || event == drop)) {
         auto end = promise_for({}, {});
         end.name = end_of_steps;
         effects.push_back(Store::insert(sql.add_promises, end));
     }
-    if (ending == claim::Ending::dead && !context_->dead_letter.empty() &&
+    if (event == die && !context_->dead_letter.empty() &&
         !store_.described().moves_dead_letters_to_queue())
         effects.push_back(register_dead_letter_table(store_, context_->dead_letter));
-    if (!ending || !marker_.keep_result) return;
-    Promise result{
-        .scope = scope::of(scope::job, key_),
-        .state = result_state(*ending),
-        .changed_at = now,
-        .keep = *marker_.keep_result,
-        .check_at = now + *marker_.keep_result,
-        .queue = queue_};
-    if (result.state == ResultState::done)
-        result.value = std::move(result_);
-    else
-        result.value =
-            decision.failure ? decision.failure->last_error : "its handler has dropped it";
-    if (result.state == ResultState::dead) result.dead_letter = context_->dead_letter;
-    effects.push_back(Store::insert(sql.resolve_promises, result));
 }
 
 void Run::committed(const consume::Decision& decision) noexcept {
-    if (decision.parks()) return context_->resolver->hint({.jobs = {key_}}, waits_.front().until);
-    if (!decision.ending() || !marker_.keep_result) return;
-    Hints hints{.scopes = {scope::of(scope::job, key_)}};
-    if (!marker_.group.empty()) hints.scopes.insert(scope::of(scope::group, marker_.group));
-    context_->resolver->hint(std::move(hints));
+    if (decision.event() == lifecycle::Event::wait)
+        context_->resolver->notify(waits_.front().until);
+    else if (marker_.keep_result && lifecycle::has_effects(decision.event()))
+        context_->resolver->notify();
 }
 
 void Run::set_result(std::string value) {
-    check_value_size("the job's result", value.size());
+    if (value.size() > max_value_bytes)
+        return omit_result(too_large("the job's result", value.size()));
     const std::lock_guard lock(mutex_);
-    result_ = std::move(value);
+    result_ = {std::move(value)};
+}
+
+// Another attempt would produce the same value.
+void Run::omit_result(std::string_view reason) {
+    constexpr std::size_t max_reason_bytes = 1'000;
+    if (requires_result()) throw JobFailure(std::string(reason), dead_letter());
+    const std::lock_guard lock(mutex_);
+    result_ = {
+        .note = "its result was not kept: " + printable(shortened(reason, max_reason_bytes))};
 }
 
 std::vector<JobResult> Run::parents() {
@@ -133,10 +144,11 @@ std::vector<JobResult> Run::parents() {
     for (const auto& wait : parents_) {
         if (wait.scope.starts_with(scope::job)) jobs.push_back(wait.scope);
     }
-    auto all = store_.results(jobs);
+    Reader reader(store_);
+    auto all = reader.results(jobs, reader.promises(jobs, true));
     for (const auto& wait : parents_) {
         if (!wait.scope.starts_with(scope::group)) continue;
-        for (auto& member : store_.group_results(scope::subject(wait.scope)))
+        for (auto& member : reader.group_results(scope::subject(wait.scope)))
             all.push_back(std::move(member));
     }
     return all;
@@ -155,31 +167,25 @@ void Run::begin_wait() const {
         store_.reject(
             "a batch handler cannot wait, because all its jobs would have to: handle such "
             "jobs one at a time");
-    store_.require_parking();
+    store_.require_waiting();
 }
 
 StepName Run::next_step(StepName::Type type, std::string_view name) {
     store_.check_name(type == StepName::Type::event ? "an event" : "a step", name);
     const std::lock_guard lock(steps_mutex_);
-    if (!stamp_) load_steps();
-    return {stamp_.value(), type, occurrences_[{type, std::string(name)}], std::string(name)};
+    if (!incarnation_) load_steps();
+    return {incarnation_.value(), type, occurrences_[{type, std::string(name)}], std::string(name)};
 }
 
 void Run::load_steps() {
     const auto& sql = store_.statements();
-    const auto& t = sql.table();
-    const auto* id = t.find(Role::id);
-    if (id == nullptr || !(t.has(Role::created_at) || sql::is_filled_by_database(*id) ||
-                           sql::has_uuid_type(*id) || t.table.id_format()))
-        store_.reject(
-            "the application chooses this table's ids, so a job could take over the steps "
-            "of an earlier one with its id: describe a created_at column");
+    store_.require_steps();
     const Names scopes{scope::of(scope::steps, store_.key_of(id_))};
     const Effects reads{
         store_.bound(sql.select_promises(scopes, true)), store_.bound(sql.select_jobs({&id_, 1}))};
     const auto results = store_.database()->read(claim::effect_calls(reads), {.grows_pool = true});
     const auto rows = store_.read_jobs(results[1]);
-    if (rows.empty() || rows.begin()->second.state == JobState::done) reject_ended();
+    if (rows.empty() || rows.begin()->second.state == lifecycle::State::done) reject_ended();
     auto found = WorkflowSql::read_promises(results[0]);
     if (std::ranges::count(found, end_of_steps, &Promise::name) > 0) {
         Effects removals;
@@ -189,7 +195,7 @@ void Run::load_steps() {
     }
     for (auto& step : found) steps_[step.name] = std::move(step.value);
     has_steps_ = true;
-    stamp_ = rows.begin()->second.stamp;
+    incarnation_ = rows.begin()->second.incarnation;
 }
 
 void Run::reject_ended() const {
@@ -214,16 +220,11 @@ void Run::pass(const StepName& step) {
 }
 
 Promise Run::promise_for(const StepName& step, StepValue value) const {
-    if (value) check_value_size(fmt::format("the value of step \"{}\"", step.name), value->size());
-    const auto now = store_.now();
-    return {
-        .scope = scope::of(scope::steps, key_),
-        .name = step.text(),
-        .state = ResultState::done,
-        .value = std::move(value),
-        .changed_at = now,
-        .check_at = now + recheck_interval,
-        .ordinal = store_.next_ticket()};
+    if (value && value->size() > max_value_bytes) // as it would in another attempt
+        throw JobFailure(
+            too_large(fmt::format("the value of step \"{}\"", step.name), value->size()),
+            dead_letter());
+    return store_.step_promise(key_, step, std::move(value));
 }
 
 // The primary key decides between this worker and one that has lost the job without noticing.
@@ -307,9 +308,9 @@ std::string Run::execute(const StepName& step, const std::function<std::string(T
         open.reset();
         return first_value(own).value_or("");
     }
-    const auto rows = has_snapshot ? store_.jobs({key_}) : store_.read_jobs(results.back());
-    if (rows.empty() || rows.begin()->second.state == JobState::done ||
-        rows.begin()->second.stamp != step.stamp)
+    const auto rows = has_snapshot ? Reader(store_).jobs({key_}) : store_.read_jobs(results.back());
+    if (rows.empty() || rows.begin()->second.state == lifecycle::State::done ||
+        rows.begin()->second.incarnation != step.incarnation)
         reject_ended();
     open->commit();
     open.reset();
@@ -349,10 +350,10 @@ std::optional<std::string> Run::wait_for_event(
         std::optional<Timestamp> until;
         if (timeout)
             until = deadline(
-                {step.stamp, StepName::Type::deadline, step.occurrence, step.name}, *timeout);
+                {step.incarnation, StepName::Type::deadline, step.occurrence, step.name}, *timeout);
         const bool timed_out = until && *until <= store_.now();
         const auto event = scope::of(scope::event, name);
-        const auto sent = store_.promises({event}, true);
+        const auto sent = Reader(store_).promises({event}, true);
         if (sent.empty() && !timed_out) suspend({{.scope = event, .until = until}});
         const bool in_time = !sent.empty() && (!timed_out || sent.at(event).changed_at <= until);
         answer.emplace(store_once(step, in_time ? sent.at(event).value : std::nullopt));
@@ -375,10 +376,10 @@ void Run::reject_jobs_ordered_behind(const Names& scopes) const {
                  scope::subject(one), std::array{ResultState::pending}, INT32_MAX))))
             jobs.push_back(scope::subject(member.scope));
     }
-    auto rows = store_.jobs(jobs);
+    auto rows = Reader(store_).jobs(jobs);
     const auto own = rows.extract(key_);
     for (const auto& [job, row] : rows) {
-        if (own && !is_finished(row.state) && row.queue == own.mapped().queue &&
+        if (own && !lifecycle::has_ended(row.state) && row.queue == own.mapped().queue &&
             row.ordered_key == own.mapped().ordered_key)
             store_.reject(fmt::format(
                 "job {} cannot wait for job {}, which is ordered behind it: push that one to another queue{}",
@@ -390,7 +391,9 @@ void Run::reject_jobs_ordered_behind(const Names& scopes) const {
 
 // Even if there is nothing to wait for, the waits keep the results for later runs.
 void Run::await_scopes(const Names& scopes) {
-    const auto outcomes = store_.outcomes(scopes);
+    Reader reader(store_);
+    auto outcomes = reader.outcomes(scopes);
+    reader.omit_reused_ids(outcomes);
     std::vector<Wait> waits;
     for (const auto& one : std::set(scopes.begin(), scopes.end())) {
         if (one == scope::of(scope::job, key_) || one == scope::of(scope::group, marker_.group))
@@ -421,7 +424,8 @@ std::vector<JobResult> Run::await(const std::vector<Id>& jobs) {
     for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, store_.key_of(job)));
     for (;;) { // a redrive can come between the two
         await_scopes(scopes);
-        auto results = store_.results(scopes);
+        Reader reader(store_);
+        auto results = reader.results(scopes, reader.promises(scopes, true));
         if (std::ranges::count(results, ResultState::pending, &JobResult::state) == 0)
             return results;
     }
@@ -430,20 +434,20 @@ std::vector<JobResult> Run::await(const std::vector<Id>& jobs) {
 GroupStatus Run::await_group(const std::string& name) {
     begin_wait();
     store_.check_name("a job group", name);
-    for (;;) {
-        await_scopes({scope::of(scope::group, name)});
-        if (auto group = store_.group(name); group.complete()) return group;
-    }
+    const auto awaited = scope::of(scope::group, name);
+    await_scopes({awaited});
+    auto group = Reader(store_).group(name);
+    if (!group.complete()) suspend({{.scope = awaited}}); // a member was redriven
+    return group;
 }
 
 // The settlement writes the waits, so a worker that has lost the job changes nothing.
-void Run::park(std::vector<Wait> waits) {
-    const auto ticket = store_.next_ticket();
+void Run::begin_waiting(std::vector<Wait> waits) {
+    const auto version = store_.next_serial();
     for (auto& wait : waits) {
         wait.job = store_.key_of(id_);
-        wait.ticket = ticket;
-        wait.check_at =
-            std::min(wait.until.value_or(Timestamp::max()), store_.now() + recheck_interval);
+        wait.version = version;
+        wait.check_at = wait.until.value_or(never_checked);
     }
     const std::lock_guard lock(mutex_);
     if (suspended_) return;
@@ -452,7 +456,7 @@ void Run::park(std::vector<Wait> waits) {
 }
 
 void Run::suspend(std::vector<Wait> waits) {
-    park(std::move(waits));
+    begin_waiting(std::move(waits));
     throw Suspended();
 }
 

@@ -1,7 +1,8 @@
-// What one delivery knows about its job's result, parents, steps and waits.
+// What one delivery knows about its job's result, deadline, parents, steps and waits.
 #pragma once
 
 #include "consume/job.hpp"
+#include "workflow/effects.hpp"
 #include "workflow/resolver.hpp"
 
 namespace rowq::detail::workflow {
@@ -26,11 +27,17 @@ public:
 
     void prepare() override;
     [[nodiscard]] bool waits() const noexcept override { return suspended_; }
-    void add_effects(const consume::Decision& decision, Effects& effects) noexcept override;
+    [[nodiscard]] bool is_overdue() const override;
+    void add_effects(
+        const consume::Decision& decision, bool has_run, Effects& effects) noexcept override;
     void committed(const consume::Decision& decision) noexcept override;
 
     [[nodiscard]] bool keeps_result() const noexcept { return marker_.keep_result.has_value(); }
+    [[nodiscard]] bool requires_result() const noexcept {
+        return keeps_result() && !marker_.result_is_optional;
+    }
     void set_result(std::string value);
+    void omit_result(std::string_view reason);
     [[nodiscard]] std::vector<JobResult> parents();
 
     [[nodiscard]] std::optional<std::string> find_step(std::string_view name);
@@ -45,6 +52,8 @@ public:
 private:
     using StepValue = std::optional<std::string>;
 
+    void wait_for_parents();
+    void record_start();
     void begin_call() const;
     void begin_wait() const;
     [[nodiscard]] StepName next_step(StepName::Type type, std::string_view name);
@@ -60,7 +69,7 @@ private:
     [[noreturn]] void reject_ended() const;
     void reject_jobs_ordered_behind(const Names& scopes) const;
     void await_scopes(const Names& scopes);
-    void park(std::vector<Wait> waits);
+    void begin_waiting(std::vector<Wait> waits);
     [[noreturn]] void suspend(std::vector<Wait> waits);
 
     static thread_local const Run* running_step_;
@@ -76,15 +85,17 @@ private:
     bool prepared_ = false;
     std::optional<Error> failure_;
     std::vector<Wait> parents_;
+    bool is_first_start_ = false;  // of a job with a deadline
+    std::optional<Promise> start_; // the record of that start
 
     std::mutex steps_mutex_;                 // guards the next members
-    std::optional<std::string> stamp_;       // set once the steps are loaded
+    std::optional<std::string> incarnation_; // set once the steps are loaded
     std::map<std::string, StepValue> steps_; // by StepName::text()
     std::map<std::pair<StepName::Type, std::string>, std::size_t> occurrences_;
     std::set<std::string> begun_; // the steps that are running or have failed
 
     std::mutex mutex_; // guards the next members, and is never held during a statement
-    std::optional<std::string> result_;
+    EventDetails result_;
     std::vector<Wait> waits_;
     std::atomic<bool> suspended_ = false;
     std::atomic<bool> has_steps_ = false;

@@ -1,11 +1,11 @@
-// The promises and waits of one job table.
+// Access to the promises, waits and wake-ups of one job table.
 //
-// An ack or a drop resolves its job's promise for good, in the same transaction. For every other
-// state the job's row is the truth, because operators and other programs end and revive jobs without
-// knowing of promises. So whoever reads such a promise compares it with the row, and corrects it.
+// A *promise* is a value that jobs can wait for: a job's result, a step, an event or a job group. A
+// *wait* links a job to a promise. Reader reads both, and workflow/effects.hpp changes them with their jobs.
 #pragma once
 
-#include "claim/settle/effects.hpp"
+#include "base/value_conversions.hpp"
+#include "control/transitions.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "notify/notifier.hpp"
@@ -21,6 +21,8 @@ namespace rowq::detail::workflow {
 
 namespace scope = sql::scope;
 using claim::Effects;
+using control::StoredJob;
+using lifecycle::Marker;
 using sql::Promise;
 using sql::Wait;
 using Names = std::vector<std::string>;
@@ -29,22 +31,13 @@ using Promises = std::map<std::string, Promise>; // by scope
 inline constexpr std::size_t page_size = 512; // rows per read, and per transaction of a service
 inline constexpr std::size_t max_parents = 1'000;
 inline constexpr std::size_t max_name_bytes = 200;
-inline constexpr std::chrono::hours max_duration{24 * 36'525};
-// How often retention looks again at a row that is still needed.
+inline constexpr auto max_duration = Marker::max_duration;
+// When retention first looks at a step or an ended wait.
 inline constexpr std::chrono::hours recheck_interval{1};
+// The check_at of a row that retention need not look at.
+inline constexpr Timestamp never_checked{std::chrono::milliseconds(max_stored_milliseconds)};
 
-// What workflows need to know about a job's row.
-struct JobRow {
-    Id id;
-    JobState state;
-    std::string queue;
-    bool parked;
-    bool doomed;       // it has died because of a parent; see sql::doomed_time
-    std::string stamp; // tells it from other jobs that have had its id
-    std::string error;
-    std::string ordered_key; // the partition key, if the table is ordered by it
-};
-using JobRows = std::map<std::string, JobRow>; // by the text of the id
+using StoredJobs = std::map<std::string, StoredJob>; // by the text of the id
 
 // The name of a step's promise.
 struct StepName {
@@ -53,27 +46,15 @@ struct StepName {
         sleep = 'z',    // the value is the end of the sleep, in microseconds since 1970
         deadline = 'd', // likewise, of the wait for an event
         event = 'e',    // the value is the event's, or NULL after the timeout
+        start = 'b',    // the job has started or was redriven, so its deadline no longer applies
     };
-    std::string stamp; // see JobRow; steps with another stamp belong to an earlier job
+    std::string incarnation; // see StoredJob; steps with another one belong to an earlier job
     Type type;
     std::size_t occurrence; // counts the earlier uses of this type and name
     std::string name;
 
     [[nodiscard]] std::string text() const;
     [[nodiscard]] static std::optional<StepName> parse(std::string_view text);
-};
-
-// The header that tells a worker, without a statement, that a job is not a plain one.
-struct Marker {
-    static constexpr std::string_view header = "rowq_workflow";
-
-    std::optional<std::chrono::milliseconds> keep_result = {};
-    bool has_parents = false;
-    std::string group = {};
-
-    [[nodiscard]] std::string added_to(std::string_view headers) const;
-    // Removes the marker from `headers`. Empty if there is none.
-    [[nodiscard]] static std::optional<Marker> take_from(std::string& headers);
 };
 
 // Connects on first use, and then remembers the table's columns. All calls that connect throw Error:
@@ -95,14 +76,15 @@ public:
     [[nodiscard]] const TableSpec& described() const noexcept { return described_; }
     [[nodiscard]] Timestamp now() const { return clock_->now(); }
     // Increases within a process. It is about the time in nanoseconds since 1970.
-    [[nodiscard]] std::int64_t next_ticket() const;
+    [[nodiscard]] std::int64_t next_serial() const;
 
     // These throw `invalid_config` with the remedy.
     [[noreturn]] void reject(
         std::string_view text, ErrorCode code = ErrorCode::invalid_config) const;
     void check_name(std::string_view what, std::string_view name) const;
     void check_duration(std::string_view what, std::chrono::milliseconds duration) const;
-    void require_parking();
+    void require_waiting();
+    void require_steps(); // also for deadlines, since a start is stored like a step
     // Throws `not_found` for the scope of a job or a group.
     [[noreturn]] void reject_unknown(std::string_view scope) const;
 
@@ -124,30 +106,12 @@ public:
     db::Results write(const Effects& changes);
     // For work that is tried again anyway: gives up after a short wait for a lock.
     void transact_briefly(const db::Database::Work& work);
+    db::Results write_briefly(const Effects& changes);
 
-    [[nodiscard]] JobRows jobs(const Names& keys, std::string_view dead_letter_table = {});
-    [[nodiscard]] JobRows read_jobs(const db::Result& rows);
-    // False if row-level security applies, so that a job that is not found may exist.
-    [[nodiscard]] bool sees_all_jobs();
-    [[nodiscard]] std::map<std::string, std::vector<Wait>> active_waits(const Names& jobs);
-
-    // Returns those that exist, corrected by the jobs' rows. Not for steps.
-    [[nodiscard]] Promises promises(const Names& scopes, bool with_values = false);
-    // Like promises(), but a group is `pending` until it is complete, and `done` only if it has
-    // succeeded. Otherwise its value says why not.
-    [[nodiscard]] Promises outcomes(const Names& scopes);
-    // Checks a group that outcomes() has found complete for what a sample cannot show: a member whose
-    // push has yet to commit, or one of many dead members that was redriven.
-    [[nodiscard]] bool confirm_complete(const std::string& group);
-    [[nodiscard]] sql::Statement select_revivable_members(const std::string& group);
-    // Corrects promises by their jobs' rows. Returns true if the stored ones have changed.
-    bool reconcile(std::span<Promise> promises, bool with_values = false);
-
+    [[nodiscard]] StoredJobs read_jobs(const db::Result& rows);
     [[nodiscard]] JobResult result_of(const Promise& promise);
-    // These three throw `not_found`.
-    [[nodiscard]] std::vector<JobResult> results(const Names& scopes);
-    [[nodiscard]] std::vector<JobResult> group_results(const std::string& name);
-    [[nodiscard]] GroupStatus group(const std::string& name);
+    [[nodiscard]] Promise step_promise(
+        const std::string& job, const StepName& step, std::optional<std::string> value = {}) const;
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_group(const std::string& name);
     [[nodiscard]] Effects close_group(const std::string& name, ResultState state);
@@ -156,10 +120,6 @@ public:
     void wake(const std::string& queue) const;
 
 private:
-    [[nodiscard]] std::vector<Promise> stored(const Names& scopes, bool with_values);
-    [[nodiscard]] std::optional<Promise> corrected(const Promise& promise, const JobRow* row);
-    [[nodiscard]] std::optional<Promise> member_in_the_way(const std::string& group);
-
     db::OwningProcess process_;
     const std::weak_ptr<db::Database> database_;
     const std::shared_ptr<const Clock> clock_;

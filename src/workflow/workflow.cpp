@@ -3,6 +3,7 @@
 
 #include "db/user_session.hpp"
 #include "workflow/run.hpp"
+#include "workflow/wakeups.hpp"
 
 #include <rowq/text.hpp>
 
@@ -42,6 +43,21 @@ private:
     std::size_t added_ = 0;
 };
 
+void require_deadlines(Store& store) {
+    store.require_steps();
+    if (!store.described().has(Role::due_at) && !store.described().has(Role::created_at))
+        store.reject(
+            "`expires` counts from a job's due time: describe a due_at or created_at column");
+}
+
+// A job's own deadline takes precedence.
+void add_deadline_of_kind(
+    const consume::JobPolicy& policy, const Content& job, std::optional<Marker>& marker) {
+    if (!policy.expires || !job.due_at) return;
+    if (!marker) marker.emplace();
+    if (!marker->expires_at) marker->expires_at = *job.due_at + *policy.expires;
+}
+
 class Workflows final : public broker::Component {
 public:
     explicit Workflows(BrokerCore& core) : core_(core) {}
@@ -55,10 +71,19 @@ public:
         const auto context = std::make_shared<const RunContext>(RunContext{
             table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); }});
-        return [context](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+        const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
+        if (policies != nullptr) require_deadlines(*table.store);
+        return [context,
+                policies](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
+            if (policies != nullptr && !is_asked_for)
+                add_deadline_of_kind(policies->of(job), job, marker);
             return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
         };
+    }
+
+    control::TransitionEffects effects_for(const TableSpec& table) override {
+        return transition_effects(table_for(table).store);
     }
 
     std::vector<runtime::Service*> services() override {
@@ -90,10 +115,7 @@ private:
             core_.shared_runtime(), table.store,
             Resolver::Callbacks{
                 [this, name = described.name()] { return core_.has_control_tables(name); },
-                [this, name = described.name()](const std::string& text) {
-                    core_.observer()->on(
-                        {.kind = Event::Kind::warning, .table = name, .text = text});
-                }});
+                [this](const Event& event) { core_.observer()->on(event); }});
         return table;
     }
 
@@ -141,11 +163,11 @@ struct Within {
     ClientSession* client = nullptr;
 };
 
-// Changes the promise `changed`, and wakes its waiters. After a client's commit, the sweep does that.
+// Changes the promise `changed`, and wakes its waiters. After a client's commit, a worker does that.
 db::Results change_promise(
     const std::shared_ptr<Store>& store, Within within, const std::string& changed,
     const std::function<Effects(const sql::WorkflowSql&)>& changes) {
-    const auto wake = [store, changed] { resolve_now(*store, {.scopes = {changed}}); };
+    const auto wake = [store, changed] { resolve_now(*store, {changed}); };
     if (within.client != nullptr) {
         const auto kind = store->database()->kind();
         db::inspect_for_client(
@@ -190,16 +212,17 @@ bool send_event(
                         now,
                         keep,
                         now + keep,
-                        store->next_ticket()};
+                        store->next_serial()};
     const auto results =
         change_promise(store, within, event.scope, [&](const sql::WorkflowSql& sql) {
             Effects changes{Store::insert(sql.add_promises, event)};
             if (within.client != nullptr)
                 changes.push_back(store->bound(sql.select_promise(event)));
+            wake_waiters(*store, event.scope, changes);
             return changes;
         });
     if (within.client == nullptr) return results.front().affected > 0;
-    const auto stored = sql::WorkflowSql::read_promises(results.back()); // clients count no rows
+    const auto stored = sql::WorkflowSql::read_promises(results[1]); // clients count no rows
     return !stored.empty() && stored.front().ordinal == event.ordinal;
 }
 
@@ -218,7 +241,7 @@ void close_group(const std::shared_ptr<Store>& store, Within within, const std::
         changes.push_back(store->bound(sql.select_promise({key})));
         return changes;
     });
-    const auto found = sql::WorkflowSql::read_promises(results.back());
+    const auto found = sql::WorkflowSql::read_promises(results[1]); // the wake-up is sent last
     if (found.empty() || found.front().state == ResultState::pending) store->reject_unknown(key);
 }
 
@@ -237,6 +260,7 @@ std::string_view to_string(ResultState state) noexcept {
     case ResultState::dropped: return "dropped";
     case ResultState::dead: return "dead";
     case ResultState::cancelled: return "cancelled";
+    case ResultState::expired: return "expired";
     case ResultState::deleted: break;
     }
     return "deleted";
@@ -244,6 +268,10 @@ std::string_view to_string(ResultState state) noexcept {
 
 const std::string& JobResult::required_value() const {
     if (value) return *value;
+    if (state == ResultState::done && !error.empty())
+        throw Error(
+            ErrorCode::not_found,
+            printable(fmt::format("job {} is done, but {}", to_string(id), error)));
     throw Error(
         ErrorCode::not_found,
         fmt::format(
@@ -255,6 +283,15 @@ const std::string& JobResult::required_value() const {
 bool Delivery::keeps_result() const noexcept {
     const auto* run = detail::workflow::run_of(*this);
     return run != nullptr && run->keeps_result();
+}
+
+bool Delivery::requires_result() const noexcept {
+    const auto* run = detail::workflow::run_of(*this);
+    return run != nullptr && run->requires_result();
+}
+
+void Delivery::omit_result(std::string_view reason) const {
+    if (auto* run = detail::workflow::run_of(*this)) run->omit_result(reason);
 }
 
 void Delivery::set_encoded_result(std::string value) const {
@@ -313,7 +350,10 @@ std::vector<JobResult> WorkflowClient::results(
             if (is_pending(all[i]))
                 scopes.push_back(scope::of(scope::job, store_->key_of(jobs[i])));
         }
-        auto found = store_->results(scopes);
+        Reader reader(*store_);
+        auto promises = reader.promises(scopes, true);
+        reader.omit_reused_ids(promises);
+        auto found = reader.results(scopes, promises);
         for (auto next = found.begin(); auto& one : all) {
             if (is_pending(one)) one = std::move(*next++);
         }
@@ -363,15 +403,15 @@ GroupStatus WorkflowClient::group(
     store_->check_name("a job group", name);
     if (timeout.count() > 0)
         poll_until(timeout, stop, [&] {
-            const auto found = store_->outcomes({scope::of(scope::group, name)});
+            const auto found = Reader(*store_).outcomes({scope::of(scope::group, name)});
             return found.empty() || found.begin()->second.state != ResultState::pending;
         });
-    return store_->group(std::string(name));
+    return Reader(*store_).group(std::string(name));
 }
 
 std::vector<JobResult> WorkflowClient::group_results(std::string_view name) const {
     store_->check_name("a job group", name);
-    return store_->group_results(std::string(name));
+    return detail::workflow::Reader(*store_).group_results(std::string(name));
 }
 
 } // namespace rowq

@@ -401,7 +401,7 @@ private:
         const Reason& first = reasons.front();
         if (first.code == "invalid_time") return first;
         if (!found.job || sql::base_state(found.job->state) != JobState::due ||
-            has_code(first, {"dead", "cancelled", "batch_wait"}) ||
+            has_code(first, {"dead", "cancelled", "expired", "batch_wait"}) ||
             (first.code == "running" && !live().available))
             return std::nullopt;
         job.kind = found.job->kind;
@@ -508,7 +508,7 @@ private:
                              : outcomes.failures < a_few))
             return;
         const auto job = find_job_summary(*tables_, *outcomes.failed_job);
-        if (!job || job->state == JobState::done || job->state == JobState::cancelled ||
+        if (!job || (is_finished(job->state) && job->state != JobState::dead) ||
             (job->state != JobState::retrying && now() - outcomes.failed_at > dead_job_age))
             return;
         auto evidence = about_queue(

@@ -126,7 +126,7 @@ private:
                 queued_.push_back(scope);
             }
         }
-        auto waits = reader_.store().active_waits(waiting);
+        auto waits = reader_.rows().active_waits(waiting);
         for (const auto& [job, its] : waits) {
             for (const auto& wait : its) targets.push_back(wait.scope);
         }
@@ -175,7 +175,7 @@ private:
                  Severity::warning,
                  "a job's wait has ended, but no worker wakes it",
                  {{"job", job}, {"live workers", std::to_string(tables_.live().workers.size())}},
-                 "start a worker for this table that is newer than 0.9, and read its log"});
+                 "start a worker for this table, and read its log"});
     }
 
     void check_event_wait(const sql::Wait& wait) {

@@ -51,7 +51,7 @@ bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& neede
 bool is_current(const JobTables& tables, const WorkerProblem& problem) {
     if (!problem.job) return true;
     const auto job = find_job_summary(tables, *problem.job);
-    return job && job->state != JobState::done && job->state != JobState::cancelled;
+    return job && (!is_finished(job->state) || job->state == JobState::dead);
 }
 
 void report_worker_problems(Examination& exam) {
@@ -272,7 +272,8 @@ void check_fifo_groups(Examination& exam) {
     for (const auto& queue : exam.stats().queues) {
         const auto queued = queue.due.value + queue.deferred.value + queue.scheduled.value +
                             queue.retrying.value + queue.waiting.value;
-        if (queue.dead.value + queue.cancelled.value == 0 || queued == 0) continue;
+        if (queue.dead.value + queue.cancelled.value + queue.expired.value == 0 || queued == 0)
+            continue;
         TableSpec table = described;
         if (table.keyed() && is_strict_by_key(exam.live(), queue.queue))
             table.order_by_key(FifoOrder::strict);

@@ -586,7 +586,8 @@ void FactGatherer::read_workflow(const JobTables& tables) {
         return;
     }
     facts_.waits = reader.waits_of(job);
-    for (const auto& row : reader.store().jobs({job})) facts_.died_with_parent = row.second.doomed;
+    for (const auto& row : reader.rows().jobs({job}))
+        facts_.died_with_parent = row.second.state == lifecycle::State::failed_by_dependency;
     if (state == JobState::waiting && facts_.waits->empty()) read_row(tables); // it may have woken
 }
 

@@ -410,11 +410,11 @@ std::vector<bool> Settler::commit_with_effects(
         if (queue.shards)
             queue.shards->require_two_phase_commit(query::run_in(transaction), bucket);
         changed = change(transaction);
-        std::vector<db::Call> calls;
+        EffectCalls effects;
         for (std::size_t i = 0; i < items.size(); ++i) {
-            if (changed[i]) calls = effect_calls(items[i].settlement.effects, std::move(calls));
+            if (changed[i]) effects.add(items[i].settlement.effects);
         }
-        return transaction.finish(calls);
+        return transaction.finish(std::move(effects).finish());
     };
     queue.transact(bucket, limits, work);
     return changed;

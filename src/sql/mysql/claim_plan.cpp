@@ -7,6 +7,7 @@
 #include "sql/mysql/catalog.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
+#include "sql/state_changes.hpp"
 
 namespace rowq::detail::sql {
 

@@ -3,6 +3,7 @@
 #include "sql/fifo.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
+#include "sql/state_changes.hpp"
 
 #include <algorithm>
 

@@ -81,7 +81,8 @@ void PushTarget::complete(Column& column, const sql::Dialect& dialect) {
     if (column.role == Role::id) {
         if (column.generated && !column.infers_generated) return;
         // MySQL cannot return a UUID that a default has generated.
-        const bool database_assigns = column.generated && has_default && dialect.returns_rows();
+        const bool database_assigns =
+            column.generated && has_default && dialect.capabilities().insert_returning;
         if (!description_.id_format && !database_assigns && sql::has_uuid_type(actual))
             description_.id_format = uuid;
         column.generated = !description_.id_format; // any other id is written only if it is given

@@ -46,7 +46,7 @@ std::string folded(std::string_view name) {
 }
 
 LimitBucket key_bucket(db::Kind kind, std::string_view key) {
-    const bool folds = kind == db::Kind::mysql || kind == db::Kind::mariadb;
+    const bool folds = sql::capabilities_of(kind).folds_text;
     const auto text = folds ? folded(key) : std::string(key);
     return static_cast<LimitBucket>(claim::lock_number({text}) | 1U);
 }

@@ -249,7 +249,8 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
         apply_max_in_flight(config);
     }
     connections_ = 0;
-    add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
+    add_connections(
+        needed_connections(subscriptions_, sql::capabilities_of(database_->kind()).single_writer));
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     for (auto& config : subscriptions_) {
@@ -308,7 +309,7 @@ void BrokerCore::add_connections(std::size_t count) {
 // The pool grows by the connections that services can occupy, so that blocked services take none
 // from each other, or from settlements and lease renewals.
 void BrokerCore::add_service_connections(std::size_t count) {
-    if (database_->pool() != nullptr) add_connections(count);
+    if (!sql::capabilities_of(database_->kind()).single_writer) add_connections(count);
 }
 
 bool BrokerCore::has_control_tables(std::string_view table) const {

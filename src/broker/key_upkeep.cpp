@@ -89,7 +89,7 @@ private:
         return std::ranges::count(
             queue_.database.transact(work, limits_), 1, &db::Result::affected);
     } catch (const Error& error) {
-        if (!is_contention(error) || queue_.database.pool() == nullptr) throw;
+        if (!is_contention(error) || queue_.dialect.capabilities().single_writer) throw;
         const auto half = jobs.size() / 2;
         return half == 0 ? 0 : promote(jobs.first(half)) + promote(jobs.subspan(half));
     }

@@ -33,7 +33,8 @@ void ack(
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
         return;
     // The transaction's snapshot would not show that another worker has taken the job.
-    if (queue.database.pool() != nullptr && queue.table.isolation() > Isolation::read_committed)
+    if (!queue.dialect.capabilities().single_writer &&
+        queue.table.isolation() > Isolation::read_committed)
         session.rollback();
     throw unchanged_error(
         queue, Outcome::Kind::ack, content.id, session.run(find_row_calls(queue, content)), tokens);
@@ -80,7 +81,7 @@ Error release_uncommitted(
 
 void DetachedClaim::open_transaction() {
     transaction = std::make_shared<db::HandlerTransaction>([this]() -> db::Connection& {
-        if (queue_.database.file_locks() != nullptr) {
+        if (queue_.dialect.capabilities().single_writer) {
             before_write_lock();
             for (auto* other : sharing_) other->before_write_lock();
         }

@@ -46,8 +46,8 @@ void apply_default_isolation(
 // primaries keep such locks on one node, and SQLite has no row locks to guard against.
 bool can_guard_leases(db::Database& database, const TableSpec& table) {
     return table.strategy() == ClaimStrategy::lease && !table.bucketed() &&
-           database.pool() != nullptr && database.server().takes_named_locks &&
-           !database.cluster().is_multi_primary();
+           !sql::capabilities_of(database.kind()).single_writer &&
+           database.server().takes_named_locks && !database.cluster().is_multi_primary();
 }
 
 // The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if

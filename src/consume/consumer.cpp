@@ -509,7 +509,7 @@ void Consumer::wake() {
 // `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
 void Consumer::wake_locked(bool may_be_early) {
     if (may_be_early && queue_.table.has(Role::due_at) &&
-        queue_.database.kind() != db::Kind::sqlite)
+        queue_.dialect.capabilities().has_own_clock)
         scheduler_.pacer().expect_clock_skew();
     claims_->wake();
     scheduler_.wake();

@@ -213,13 +213,14 @@ bool ScheduledJobs::needs_value(Role role) const {
 // MySQL cannot return a UUID that a default has generated.
 bool ScheduledJobs::supplies_uuid() const {
     const auto* column = catalog_.find(table_.column(Role::id));
-    return table_.id_format() || (column != nullptr && sql::has_uuid_type(*column) &&
-                                  (needs_value(Role::id) || !dialect_.returns_rows()));
+    return table_.id_format() ||
+           (column != nullptr && sql::has_uuid_type(*column) &&
+            (needs_value(Role::id) || !dialect_.capabilities().insert_returning));
 }
 
 bool ScheduledJobs::learns_ids() const {
     const auto* column = catalog_.find(table_.column(Role::id));
-    return dialect_.returns_rows() || supplies_uuid() ||
+    return dialect_.capabilities().insert_returning || supplies_uuid() ||
            (column != nullptr && sql::is_sequence(*column));
 }
 

@@ -115,7 +115,7 @@ std::vector<Id> Inserts::ids(const std::vector<Value>& rows, const db::Result& r
     std::vector<Id> found;
     for (const auto& supplied : rows) {
         std::optional<Id> id;
-        if (t.dialect.returns_rows()) {
+        if (t.dialect.capabilities().insert_returning) {
             if (found.size() < result.rows())
                 id = query::decode_id(id_format, result.at(found.size(), 0));
         } else if (!std::holds_alternative<Null>(supplied)) {

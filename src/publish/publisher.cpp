@@ -247,7 +247,7 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
         db::retry_on_conflict(*database_, [&] { return database_->transact(work, limits); });
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::lock_not_available || limits.lock.count() == 0 ||
-            database_->pool() == nullptr)
+            sql::capabilities_of(database_->kind()).single_writer)
             throw;
         transact(work, {.spare = true});
     }
@@ -357,7 +357,8 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
         // rows, and a sink may throw. If another node hangs, it must be known not to have committed.
         const bool at_once =
             !sink && !effects_ && !is_remote_ &&
-            (inserts_.t.dialect.returns_rows() ? count == 1 : state_.returns_ids.load());
+            (inserts_.t.dialect.capabilities().insert_returning ? count == 1
+                                                                : state_.returns_ids.load());
         read_ids(at_once ? transaction.finish(chunk.calls) : transaction.run(chunk.calls));
         state_.returns_ids = true;
         if (effects_)
@@ -379,7 +380,7 @@ PushEffects::Read PublisherCore::Push::schema_reader() const {
     return [this](const std::string& text) {
         const db::Query query(text);
         const std::array calls{db::make_call(query)};
-        if (handler_ == nullptr || database_->kind() != db::Kind::sqlite)
+        if (handler_ == nullptr || !sql::capabilities_of(database_->kind()).single_writer)
             return database_->read(calls).front();
         // The handler may hold the only connection of an in-memory database.
         return handler_->run("sqlite3", [&](db::Transaction& in) { return in.run(calls); }).front();

@@ -88,7 +88,7 @@ private:
     const bool keeps_ = options_.on_conflict == OnConflict::keep;
     const bool has_window_ = options_.window.count() > 0;
     const bool writes_after_insert_ = has_window_ || transaction_.effects != nullptr;
-    const bool is_mysql_ = !t_.dialect.returns_rows();
+    const bool is_mysql_ = !t_.dialect.capabilities().on_conflict;
     const bool is_sqlite_ = database_.kind() == db::Kind::sqlite;
     // On SQLite, the transaction that has the write lock sees the latest state.
     const bool asks_broker_ = transaction_.is_callers && !is_sqlite_;
@@ -447,7 +447,8 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
     const auto indexes = read(dialect.catalog_indexes(table).text());
     auto catalog =
         sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
-    if (!dialect.returns_rows()) { // elsewhere, ON CONFLICT rejects an index that is not unique
+    if (!dialect.capabilities()
+             .on_conflict) { // elsewhere, ON CONFLICT rejects an index that is not unique
         const auto unique = read(dialect.catalog_unique_keys(table).text()).values;
         std::erase_if(catalog.indexes, [&](const sql::CatalogIndex& index) {
             return std::ranges::none_of(

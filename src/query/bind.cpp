@@ -218,7 +218,7 @@ std::optional<Id> canonical_id(const sql::TableSql& t, const Id& id) {
         const bool overflows =
             (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
             (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
-        if (overflows && &t.dialect == &sql::postgres_dialect()) return std::nullopt;
+        if (overflows && t.dialect.capabilities().checks_parameter_range) return std::nullopt;
         return *number;
     }
     if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)

@@ -263,7 +263,7 @@ std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const T
 std::string select_if_ids_are_reused(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     const auto* id = catalog.find(table.column(Role::id));
-    if (&dialect != &sqlite_dialect() || id == nullptr || id->default_value != "identity")
+    if (!dialect.capabilities().reuses_row_ids || id == nullptr || id->default_value != "identity")
         return {};
     return "SELECT 1 FROM " + (table.schema().empty() ? "" : dialect.quote(table.schema()) + ".") +
            "sqlite_master WHERE name = " + literal(table.relation()) +

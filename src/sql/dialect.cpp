@@ -1,6 +1,8 @@
 // Selects the dialect of a database, and implements the defaults that all dialects share.
 #include "sql/dialect.hpp"
 
+#include "base/value_conversions.hpp"
+#include "sql/column_types.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
 
@@ -21,6 +23,14 @@ std::string Dialect::quote_table(std::string_view name) const {
 std::vector<std::string> Dialect::schema_warnings(
     const TableSpec& table, const Catalog& catalog) const {
     return index_advice(*this, table, catalog);
+}
+
+bool Dialect::can_store(
+    const CatalogColumn& column, const TimeEncoding& encoding, Timestamp time) const {
+    if (capabilities().dynamic_types || column.type.starts_with("bigint")) return true;
+    if (is_integer(column))
+        return as_integer(encoding.encode(time)).value_or(INT64_MAX) <= max_counter(column);
+    return !column.type.starts_with("timestamp") || time <= capabilities().last_timestamp;
 }
 
 Sql Dialect::exact_text(const Sql& text) const { return text; }

@@ -88,6 +88,41 @@ struct IndexFeatures {
     bool prefers_primary_key = false; // for ORDER BY id, even over a partial index on (queue, id)
     bool loose_scan = false;          // SELECT DISTINCT can jump from one value to the next
     bool nulls_last = false;          // NULL sorts after all other values
+    // With stale statistics, the planner may scan another index and apply a key or a list of keys
+    // only as a filter. An ORDER BY, or a lateral join for each key, forces the lookup.
+    bool may_filter_keys = false;
+    // A lookup in a unique index ends at the first match, although an old snapshot may show two.
+    bool stops_at_first_match = false;
+    bool recursive_skip_scan = false; // a recursive query can jump from one value to the next
+};
+
+// What a database can do. Code that differs between databases asks for the capability that it depends
+// on, so that the condition gives the reason, and a new dialect gets the right branch.
+struct Capabilities {
+    // An insert returns its ids through RETURNING. Otherwise the driver reports the first
+    // auto-increment id, and Dialect::id_step() selects the increment between ids.
+    bool insert_returning = false;
+    // An insert can skip or update conflicting rows with ON CONFLICT. Otherwise a conflict fails the
+    // statement, unless it has IGNORE or ON DUPLICATE KEY UPDATE.
+    bool on_conflict = false;
+    bool default_values = false; // INSERT .. DEFAULT VALUES
+
+    // One transaction writes at a time, and it sees all commits. So there are no row locks, and a
+    // second connection cannot get around a lock.
+    bool single_writer = false;
+    bool key_share_locks = false; // FOR KEY SHARE keeps a row from being deleted, but not updated
+    // Rows that an insert's subquery reads cannot change before the commit, even without FOR SHARE.
+    bool inserts_lock_their_reads = false;
+    bool has_own_clock = false; // its time may differ from this host's
+
+    // Any column can hold a value of any type. Integers have 64 bits, and a JSON column returns a
+    // document such as 7 as a number.
+    bool dynamic_types = false;
+    bool checks_parameter_range = false; // comparing a column with too large a number is an error
+    bool folds_text = false;             // default collations ignore case and trailing spaces
+    bool compares_enums_as_text = false; // although it sorts them by their position
+    bool reuses_row_ids = false;         // unless sqlite_master shows AUTOINCREMENT for the table
+    Timestamp last_timestamp = Timestamp::max(); // the end of the column type `timestamp`
 };
 
 class Dialect {
@@ -96,6 +131,7 @@ public:
 
     [[nodiscard]] virtual std::string_view name() const noexcept = 0; // "PostgreSQL"
 
+    [[nodiscard]] virtual Capabilities capabilities() const noexcept = 0;
     [[nodiscard]] virtual Syntax syntax() const noexcept = 0;
     [[nodiscard]] virtual IndexFeatures index_features() const noexcept = 0;
 
@@ -151,8 +187,6 @@ public:
         const TimeEncoding& encoding) const = 0;
 
     [[nodiscard]] virtual BinaryUuidSyntax binary_uuid_syntax() const noexcept = 0;
-    // Whether a JSON column returns a document such as 7 as a number instead of text.
-    [[nodiscard]] virtual bool stores_json_numbers() const noexcept { return false; }
 
     // Selects the server's current time. Empty if the database uses this host's clock.
     [[nodiscard]] virtual std::optional<Statement> server_clock() const { return {}; }
@@ -291,12 +325,17 @@ public:
     // The number of fractional digits that a timestamp column stores.
     [[nodiscard]] virtual int time_precision(const CatalogColumn&) const { return 6; }
 
+    // Whether a time column's type reaches as far as `time`. `encoding` is that of the column.
+    [[nodiscard]] bool can_store(
+        const CatalogColumn& column, const TimeEncoding& encoding, Timestamp time) const;
+
+    // An expression for a random number from 0 to at least 10^15 and at most 2^62.
+    [[nodiscard]] virtual std::string_view random_integer() const noexcept = 0;
+
     // The type name to use in a CAST to text.
     [[nodiscard]] virtual std::string_view text_type() const noexcept { return "text"; }
 
-    // True if inserts return their ids through RETURNING. Otherwise the driver reports the first
-    // auto-increment id, and id_step() selects the increment between ids.
-    [[nodiscard]] virtual bool returns_rows() const noexcept { return true; }
+    // See Capabilities::insert_returning.
     [[nodiscard]] virtual std::optional<Statement> id_step() const { return {}; }
 
     // "$3" or "?3": the placeholder of the n-th parameter, counted from 1.
@@ -305,6 +344,9 @@ public:
 
 // Returns the dialect of a database. Callers use it instead of branching on the database kind.
 [[nodiscard]] const Dialect& dialect_for(db::Kind kind);
+[[nodiscard]] inline Capabilities capabilities_of(db::Kind kind) {
+    return dialect_for(kind).capabilities();
+}
 
 [[nodiscard]] const Dialect& postgres_dialect();
 [[nodiscard]] const Dialect& sqlite_dialect();

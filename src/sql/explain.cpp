@@ -34,7 +34,7 @@ Statement select_claim_columns(const TableSql& t) {
 }
 
 std::optional<Statement> select_mistyped_id(const TableSql& t) {
-    if (&t.dialect != &sqlite_dialect()) return std::nullopt;
+    if (!t.dialect.capabilities().dynamic_types) return std::nullopt;
     return t.statement(
         "SELECT " + t.id + " FROM " + t.name + " WHERE " + t.id + " IN (" + Parameter::lock +
         ", CAST(" + Parameter::lock + " AS BLOB)) LIMIT 1");

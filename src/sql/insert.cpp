@@ -87,7 +87,7 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
     Sql text;
     text << "INSERT INTO " << dialect.quote_table(table.name());
     if (columns.empty())
-        text << (dialect.returns_rows() ? " DEFAULT VALUES" : " () VALUES ()");
+        text << (dialect.capabilities().default_values ? " DEFAULT VALUES" : " () VALUES ()");
     else
         text << " (" << joined(columns, ", ") << ") VALUES ";
     for (std::size_t row = 0; row < rows && !columns.empty(); ++row) {
@@ -102,11 +102,12 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
             list.insert(list.end(), {data, shape.slot == Slot::last ? last_slot(t) : data});
         text << (row == 0 ? "(" : ", (") << separated(list, ", ") << ")";
     }
-    if (!dialect.returns_rows()) return t.statement(text);
-    if (const auto index = unique_index(t); shape.slot != Slot::none)
+    if (const auto index = unique_index(t);
+        shape.slot != Slot::none && dialect.capabilities().on_conflict)
         return t.statement(
             text + " ON CONFLICT " + index.columns + " WHERE " + index.predicate +
             " DO NOTHING RETURNING " + t.id + ", " + t.column(Role::unique_key));
+    if (!dialect.capabilities().insert_returning) return t.statement(text);
     text << " RETURNING " << t.id;
     return t.statement(text, {Output::id});
 }

@@ -40,7 +40,7 @@ struct WrittenColumn {
 [[nodiscard]] std::vector<WrittenColumn> written_columns(
     const TableSpec& table, const InsertShape& shape);
 
-// Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
+// Builds an insert of `rows` rows that returns their ids in order, if the dialect can. The first
 // row's parameters follow written_columns(). Later rows add only the parameters that are not
 // shared; a multi-row insert needs at least one of those. With a slot, it skips the rows whose slot
 // is taken and also returns the keys, or on MySQL fails.

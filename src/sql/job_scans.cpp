@@ -131,7 +131,9 @@ private:
             const auto* column = t_.catalog.find(name);
             if (column == nullptr) return false;
             // MySQL sorts the values of an enum by their position, but compares them as text.
-            if (t_.dialect.index_features().hints && column->type.starts_with("enum")) return false;
+            if (t_.dialect.capabilities().compares_enums_as_text &&
+                column->type.starts_with("enum"))
+                return false;
             if (!in_key && is(Role::queue, name))
                 scan_.by_queue = true;
             else

@@ -258,7 +258,7 @@ Sql payload_as_string(const TableSql& t) {
     if (binary) return payload;
     const bool text = column != nullptr && is_text(*column);
     // A cast of SQLite's blobs to text would end at a zero byte, but exact_text() does not.
-    if (text || t.dialect.stores_json_numbers()) return t.dialect.exact_text(payload);
+    if (text || t.dialect.capabilities().dynamic_types) return t.dialect.exact_text(payload);
     return t.dialect.exact_text(t.as_text(payload));
 }
 

@@ -105,7 +105,7 @@ std::optional<KeyPlans> key_plans(
     };
     const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const TableSql t = for_one_bucket({dialect, by_key, catalog});
-    const bool by_rows = dialect.index_features().hints;
+    const bool by_rows = !dialect.index_features().recursive_skip_scan;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
     KeySearchPlan search{
         select_front_keys(for_one_bucket({dialect, table, catalog})),

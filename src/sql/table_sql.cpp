@@ -154,7 +154,7 @@ std::string TableSql::lock_key() const {
 }
 
 bool TableSql::needs_stamp() const {
-    const bool has_row_locks = !dialect.row_lock(RowChange::removes_key).empty();
+    const bool has_row_locks = !dialect.capabilities().single_writer;
     return uses(ClaimStrategy::advisory) || (uses(ClaimStrategy::row_lock) && !has_row_locks);
 }
 
@@ -206,7 +206,7 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (table.row_json()) return columns;
     if (has(Role::payload)) {
         const auto* found = find(Role::payload);
-        const bool may_be_number = dialect.stores_json_numbers() && found != nullptr &&
+        const bool may_be_number = dialect.capabilities().dynamic_types && found != nullptr &&
                                    value_kind(*found) == ValueKind::json;
         const std::string payload = column(Role::payload);
         columns.push_back({may_be_number ? as_text(payload) : payload, Output::payload});

@@ -48,7 +48,7 @@ std::string key_queue_of_row(const TableSql& t) {
 // The clauses that look a key up in the slots from `first` to `last`. If its statistics date from an empty
 // table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the slot.
 Sql where_in_slots(const TableSql& t, int first, int last, const Sql& condition) {
-    const bool sorts = &t.dialect == &postgres_dialect();
+    const bool sorts = t.dialect.index_features().may_filter_keys;
     std::string list = std::to_string(first);
     for (int slot = std::min(first + 1, last); slot <= last; ++slot)
         list += fmt::format(", {}", slot);
@@ -97,8 +97,7 @@ Sql waits_for_retry(const TableSql& t) {
 std::string own_slot(const TableSql& t) {
     if (const auto* id = t.find(Role::id); id != nullptr && is_integer(*id))
         return "4000000000000000003 - " + t.id + " % 4000000000000000000";
-    if (&t.dialect == &sqlite_dialect()) return "3 + abs(random() / 2)";
-    return t.dialect.returns_rows() ? "3 + floor(random() * 1e15)" : "3 + floor(rand() * 1e15)";
+    return "3 + " + std::string(t.dialect.random_integer());
 }
 
 // IS TRUE keeps this a lookup by id.
@@ -124,7 +123,7 @@ Statement select_deferred(const TableSql& t, const Sql& columns, const Sql& cond
 // MySQL's binary collation would still ignore trailing spaces.
 std::vector<std::string> unique_key_columns(const Dialect& dialect) {
     return {
-        dialect.returns_rows() ? "unique_key text" : "unique_key varbinary(255)",
+        dialect.capabilities().folds_text ? "unique_key varbinary(255)" : "unique_key text",
         "unique_slot bigint"};
 }
 
@@ -197,7 +196,8 @@ Sql last_slot(const TableSql& t) {
         return "(SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
                where_in_slots(t, first, last, key) + " LIMIT 1" + lock + "), ";
     };
-    if (&t.dialect == &postgres_dialect()) return "COALESCE(" + find(1, 2, " FOR SHARE") + "0)";
+    if (!t.dialect.capabilities().inserts_lock_their_reads)
+        return "COALESCE(" + find(1, 2, " FOR SHARE") + "0)";
     // InnoDB locks what this reads. With a list of slots, it may scan and wait for a running job.
     return "COALESCE(" + find(1, 1, "") + find(2, 2, "") + "0)";
 }
@@ -208,7 +208,7 @@ Statement select_existing_jobs(
     bool only_deferred, bool in_old_snapshot) {
     // An old snapshot may show a deleted job beside the transaction's own in the same slot. InnoDB
     // would end an exact lookup at the first, so it gets a range that holds only this key.
-    const bool as_ranges = in_old_snapshot && !t.dialect.returns_rows();
+    const bool as_ranges = in_old_snapshot && t.dialect.index_features().stops_at_first_match;
     const auto key = t.column(Role::unique_key);
     std::vector<Sql> list;
     for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i) {
@@ -229,7 +229,7 @@ Statement select_existing_jobs(
                    conjunction({matches, in_key_queue(t, Parameter::queue)}));
     };
     if (as_ranges) return t.statement(select("(" + separated(list, " OR ") + ")"));
-    if (&t.dialect != &postgres_dialect() || keys.size() == 1)
+    if (!t.dialect.index_features().may_filter_keys || keys.size() == 1)
         return t.statement(select(key + " IN (" + separated(list, ", ") + ")"));
     // PostgreSQL may apply a list only as a filter on all jobs in the slots.
     return t.statement(

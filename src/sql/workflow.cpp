@@ -73,7 +73,8 @@ WorkflowSql::Inserts WorkflowSql::inserts(
     const std::string& table, Names columns, std::size_t key_size, Names updated,
     std::string_view condition) const {
     constexpr std::size_t max_rows = 128;
-    const bool is_mysql = !t_.dialect.returns_rows(), ignores = is_mysql && updated.empty();
+    const bool is_mysql = !t_.dialect.capabilities().on_conflict,
+               ignores = is_mysql && updated.empty();
     std::vector<std::string> assignments;
     for (const auto& column : updated)
         assignments.push_back(

@@ -213,7 +213,9 @@ private:
         std::erase_if(scopes, [&](const std::string& one) {
             return known.contains(one) && known.at(one).state == ResultState::pending;
         });
-        if (!sql_.table().dialect.returns_rows()) read(WorkflowSql::Lock::shared);
+        if (const auto can = sql_.table().dialect.capabilities();
+            !can.key_share_locks && !can.single_writer)
+            read(WorkflowSql::Lock::shared);
         return known;
     }
 

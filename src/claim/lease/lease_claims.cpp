@@ -262,7 +262,7 @@ void LeaseClaims::lease_shares(
         tx.inputs.limit = static_cast<std::int64_t>(shares[i].limit);
         if (const auto first = firsts.find(i); first != firsts.end()) {
             if (first->second.has_id) candidates[i].push_back(std::move(first->second));
-        } else if (queue_.database.pool() != nullptr) {
+        } else if (!queue_.dialect.capabilities().single_writer) {
             calls.push_back(query::bind(scan_for(i).from_head, tx.inputs));
             called.push_back(i);
         } else {

@@ -173,7 +173,7 @@ Settler::~Settler() {
 // Starts the thread for slow settlements. Returns false on SQLite (one writer) or if out of
 // threads.
 bool Settler::start_slow_lane() noexcept try {
-    if (database_.pool() == nullptr) return false;
+    if (sql::capabilities_of(database_.kind()).single_writer) return false;
     start(slow_);
     return true;
 } catch (const std::system_error&) {
@@ -364,7 +364,7 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
     // On a server, the statements themselves fail if an ack of a sequence misses its row.
     const auto needs_results = [&](const Item& one) {
         return !one.settlement.effects.empty() ||
-               (database_.pool() == nullptr && acks_in_order(one));
+               (sql::capabilities_of(database_.kind()).single_writer && acks_in_order(one));
     };
     if (std::ranges::any_of(items, needs_results))
         return commit_with_effects(items, limits, [&](db::Transaction& transaction) {
@@ -619,7 +619,7 @@ void Settler::retry_blocked(Item& item, std::chrono::milliseconds delay, Round& 
 bool Settler::expired_while_blocked(const Item& item) {
     const SettleQueue& source = *item.source;
     return item.locked && !source.abandoned_ && source.leases_ != nullptr &&
-           source.queue_.database.pool() != nullptr &&
+           !source.queue_.dialect.capabilities().single_writer &&
            source.leases_->ended(item.lease, source.queue_.clock.now());
 }
 
@@ -635,7 +635,7 @@ void Settler::prepare_leases(std::span<Item> items) const {
         item.tokens = leases->begin_settling(item.lease);
         if (item.tokens.front() < needed_until) expiring[leases].push_back(item.lease);
     }
-    if (expiring.empty() || database_.pool() == nullptr) return;
+    if (expiring.empty() || sql::capabilities_of(database_.kind()).single_writer) return;
     for (const auto& [leases, numbers] : expiring) {
         try {
             leases->extend(numbers, margin);

@@ -42,11 +42,24 @@ public:
         : name_(name), oldest_(oldest), row_lock_cursor_(row_lock_cursor) {}
 
     std::string_view name() const noexcept override { return name_; }
+    Capabilities capabilities() const noexcept override {
+        return {
+            .inserts_lock_their_reads = true,
+            .has_own_clock = true,
+            .folds_text = true,
+            .compares_enums_as_text = true,
+            .last_timestamp = Timestamp(std::chrono::seconds(INT32_MAX))};
+    }
+    std::string_view random_integer() const noexcept override { return "floor(rand() * 1e15)"; }
     Syntax syntax() const noexcept override {
         return {.hash_comments = true, .dashes_need_space = true};
     }
     IndexFeatures index_features() const noexcept override {
-        return {.ordered_after_null = true, .hints = true, .loose_scan = true};
+        return {
+            .ordered_after_null = true,
+            .hints = true,
+            .loose_scan = true,
+            .stops_at_first_match = true};
     }
     Version min_server_version() const noexcept override { return oldest_; }
     int time_precision(const CatalogColumn& column) const override {
@@ -59,7 +72,6 @@ public:
         return quoted(name, max_name, name_, '`');
     }
     std::string_view text_type() const noexcept override { return "char"; }
-    bool returns_rows() const noexcept override { return false; }
     std::optional<Statement> id_step() const override {
         return Statement("SELECT @@auto_increment_increment");
     }

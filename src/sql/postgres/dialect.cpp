@@ -114,11 +114,26 @@ class Postgres final : public Dialect {
 
 public:
     std::string_view name() const noexcept override { return "PostgreSQL"; }
+    Capabilities capabilities() const noexcept override {
+        return {
+            .insert_returning = true,
+            .on_conflict = true,
+            .default_values = true,
+            .key_share_locks = true,
+            .has_own_clock = true,
+            .checks_parameter_range = true};
+    }
+    std::string_view random_integer() const noexcept override { return "floor(random() * 1e15)"; }
     Syntax syntax() const noexcept override {
         return {.nested_comments = true, .dollar_quotes = true, .escape_strings = true};
     }
     IndexFeatures index_features() const noexcept override {
-        return {.partial = true, .prefers_primary_key = true, .nulls_last = true};
+        return {
+            .partial = true,
+            .prefers_primary_key = true,
+            .nulls_last = true,
+            .may_filter_keys = true,
+            .recursive_skip_scan = true};
     }
     Version min_server_version() const noexcept override { return {12, 0}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {

@@ -32,9 +32,20 @@ class Sqlite final : public Dialect {
 
 public:
     std::string_view name() const noexcept override { return "SQLite"; }
+    Capabilities capabilities() const noexcept override {
+        return {
+            .insert_returning = true,
+            .on_conflict = true,
+            .default_values = true,
+            .single_writer = true,
+            .inserts_lock_their_reads = true,
+            .dynamic_types = true,
+            .reuses_row_ids = true};
+    }
+    std::string_view random_integer() const noexcept override { return "abs(random() / 2)"; }
     Syntax syntax() const noexcept override { return {.bracket_names = true}; }
     IndexFeatures index_features() const noexcept override {
-        return {.partial = true, .ordered_after_null = true};
+        return {.partial = true, .ordered_after_null = true, .recursive_skip_scan = true};
     }
     Version min_server_version() const noexcept override { return {3, 37}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {
@@ -59,7 +70,6 @@ public:
     }
     std::string_view row_lock(RowChange) const noexcept override { return ""; }
 
-    bool stores_json_numbers() const noexcept override { return true; }
     bool probes_empty_lists() const noexcept override { return true; }
     std::string_view exact_collation() const noexcept override { return " COLLATE BINARY"; }
     ListSyntax not_listed() const noexcept override {

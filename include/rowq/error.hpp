@@ -43,11 +43,12 @@ enum class ErrorCause {
     /// statements before it reports this.
     conflict,
     lock_not_available, ///< timed out waiting for another session's lock
-    duplicate,          ///< the key or table already exists
+    duplicate,          ///< the key, table or column already exists
     permission_denied,  ///< the database user lacks a privilege
     timeout,            ///< the broker's `statement_timeout` expired
     read_only,          ///< the server accepts no writes, as during a failover; rowq reconnects
     file_not_found,     ///< the SQLite database file does not exist
+    missing_value,      ///< a NOT NULL column was given no value
 };
 
 /// The exception that rowq throws. Cheap to copy and safe to read from any thread.
@@ -68,6 +69,8 @@ public:
         bool connection_lost = false;         ///< see Error::connection_lost()
         bool outcome_unknown = false;         ///< see Error::outcome_unknown()
         ErrorCause cause = ErrorCause::other; ///< see Error::cause()
+        unsigned error_number = 0;            ///< the error number of MySQL or MariaDB
+        bool row_moved = false; ///< a `conflict` with a row that has moved to another partition
     };
 
     /// Creates an error without context.

@@ -64,7 +64,8 @@ struct RecordedFailure {
     std::string time = {};                    ///< UTC, as "2026-11-30 15:04:05.123456Z"
     std::string worker = {};                  ///< "host:pid"
     std::string message = {};                 ///< untrusted text
-    std::string queue = {}; ///< the queue that the job left for a dead-letter queue
+    std::string queue = {};   ///< the queue that the job left for a dead-letter queue
+    bool undecodable = false; ///< the job's data did not fit the type that its handler expects
 };
 
 /// What a running job last passed to Delivery::set_progress().

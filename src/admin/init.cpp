@@ -32,9 +32,7 @@ void add_missing(control::Schema& schema, const std::vector<std::string>& statem
         try {
             schema.write(statement);
         } catch (const Error& error) {
-            const bool has_column = error.sqlstate() == "42701" || error.sqlstate() == "42S21" ||
-                                    error.server_text().starts_with("duplicate column");
-            if (error.cause() != ErrorCause::duplicate && !has_column) throw;
+            if (error.cause() != ErrorCause::duplicate) throw;
         }
     }
 }

@@ -30,7 +30,8 @@ std::vector<RecordedFailure> read_failure_history(const Value& column) {
                                                                  : "";
         };
         failures.push_back(
-            {std::nullopt, text("time"), text("worker"), text("message"), text("queue")});
+            {std::nullopt, text("time"), text("worker"), text("message"), text("queue"),
+             text("code") == "undecodable"});
         if (entry.contains("attempt")) failures.back().attempt = json_integer(entry["attempt"]);
     }
     return failures;

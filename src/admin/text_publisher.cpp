@@ -216,7 +216,7 @@ auto push_text(
             return job ? encode_payload(std::move(*job)) : single_value(Null{});
         });
     } catch (const Error& error) {
-        if (!is_missing_value(error)) throw;
+        if (error.cause() != ErrorCause::missing_value) throw;
         options.keep_result.reset(); // these are not part of the job's own insert
         options.group = options.after_group = std::nullopt;
         options.after.clear();

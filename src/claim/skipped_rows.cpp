@@ -19,11 +19,9 @@ constexpr std::array<std::string_view, 13> server_classes{"08", "25", "26", "3D"
                                                           "57", "58", "70", "HY", "XA", "XX"};
 
 // MySQL reports these row errors under the same SQLSTATE as timeouts and I/O errors: invalid or
-// missing values, check options, missing partitions, SIGNAL and CHECK constraints. The driver
-// appends the error number to the server's text.
-constexpr std::array<std::string_view, 12> mysql_row_errors{"(1265)", "(1300)", "(1364)", "(1366)",
-                                                            "(1369)", "(1411)", "(1525)", "(1526)",
-                                                            "(1644)", "(1977)", "(3819)", "(3854)"};
+// missing values, check options, missing partitions, SIGNAL and CHECK constraints.
+constexpr std::array<unsigned, 12> mysql_row_errors{1265, 1300, 1364, 1366, 1369, 1411,
+                                                    1525, 1526, 1644, 1977, 3819, 3854};
 
 bool has_sqlstate_class(const Error& error, std::span<const std::string_view> classes) {
     return std::ranges::any_of(classes, [&](auto c) { return error.sqlstate().starts_with(c); });
@@ -31,7 +29,8 @@ bool has_sqlstate_class(const Error& error, std::span<const std::string_view> cl
 
 bool has_general_cause(const Error& error) {
     return error.connection_lost() || error.retryable() ||
-           (error.cause() != ErrorCause::other && error.cause() != ErrorCause::duplicate);
+           (error.cause() != ErrorCause::other && error.cause() != ErrorCause::duplicate &&
+            error.cause() != ErrorCause::missing_value);
 }
 
 // SQLite result codes that one row can cause: SQLITE_ERROR for invalid data such as malformed JSON,
@@ -45,9 +44,7 @@ bool is_row_error(const Queue& queue, const Error& error) {
     const auto& state = error.sqlstate();
     if (queue.database.kind() != db::Kind::sqlite)
         return has_sqlstate_class(error, row_classes) ||
-               std::ranges::any_of(mysql_row_errors, [&](auto number) {
-                   return error.details().server_text.ends_with(number);
-               });
+               std::ranges::count(mysql_row_errors, error.details().error_number) > 0;
     const int code = state.empty() ? 0 : std::stoi(state) & 0xff;
     return error.code() == ErrorCode::database &&
            (code == sqlite_error || code == sqlite_constraint);

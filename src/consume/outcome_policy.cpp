@@ -308,7 +308,10 @@ Decision OutcomePolicy::after_outcome(
         reporter_.warn("the table has no due_at column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
     Decision decision{outcome, Reason::normal, queue_.due_time(outcome.delay())};
-    if (cause != nullptr) return with_failure(decision, job, job.attempt(), recorded_text(*cause));
+    if (cause != nullptr)
+        return with_failure(
+            decision, job, job.attempt(), recorded_text(*cause),
+            dynamic_cast<const Undecodable*>(cause) != nullptr);
     if (outcome != dead_letter()) return decision;
     return with_failure(
         decision, job, job.attempt(),
@@ -318,14 +321,15 @@ Decision OutcomePolicy::after_outcome(
 
 // A job that dies needs the record even if the table stores no messages, for its attempt number.
 Decision OutcomePolicy::with_failure(
-    Decision decision, const Job& job, int attempt, std::string_view message) const {
+    Decision decision, const Job& job, int attempt, std::string_view message,
+    bool undecodable) const {
     const bool dies = decision.outcome == dead_letter();
     if (!dies && !queue_.table.records_failures()) return decision;
     std::string_view left_queue;
     if (dies && !queue_.dead_letter.empty()) left_queue = job.content.queue;
     decision.failure = query::failure_record(
         queue_.table, queue_.plan.settlement.failure_limits,
-        {attempt, queue_.clock.now(), message, left_queue});
+        {attempt, queue_.clock.now(), message, left_queue, undecodable});
     return decision;
 }
 

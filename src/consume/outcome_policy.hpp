@@ -49,7 +49,8 @@ private:
     [[nodiscard]] Decision after_outcome(
         const Job& job, Outcome outcome, bool interrupted, const std::exception* cause = nullptr);
     [[nodiscard]] Decision with_failure(
-        Decision decision, const Job& job, int attempt, std::string_view message) const;
+        Decision decision, const Job& job, int attempt, std::string_view message,
+        bool undecodable = false) const;
     [[nodiscard]] std::optional<Decision> after_exception(
         const Execution& execution, const std::exception& error, bool interrupted);
     [[nodiscard]] Decision after_handler_failure(

@@ -38,12 +38,8 @@ auto retry_on_conflict(Database& database, Work work) {
 //
 // PostgreSQL cannot follow such a row, so the statement fails with a serialization error, even at
 // READ COMMITTED and with SKIP LOCKED. That is routine where claims or settlements move rows.
-// The driver's wording for this error, which has no SQLSTATE of its own.
-inline constexpr std::string_view moved_row_reason =
-    "a concurrent transaction moved a row to another partition";
-
 [[nodiscard]] inline bool is_moved_row(const Error& error) {
-    return error.cause() == ErrorCause::conflict && error.text().ends_with(moved_row_reason);
+    return error.cause() == ErrorCause::conflict && error.details().row_moved;
 }
 
 // Retries sooner and more often than retry_on_conflict(): the other transaction has committed, so

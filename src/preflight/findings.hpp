@@ -18,6 +18,7 @@ struct Finding {
     std::string hint = {}; // what to do; empty if the message already says so
     Severity severity = Severity::error;
     Error::Details details = {}; // set if the database reported the problem
+    bool lists_grants = false;   // `hint` holds the privileges that the user lacks
 
     [[nodiscard]] std::string text() const {
         return hint.empty() ? message : message + ": " + hint;

@@ -3,6 +3,7 @@
 
 #include "base/value_conversions.hpp"
 #include "preflight/role_checks.hpp"
+#include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
 
 #include <fmt/format.h>
@@ -48,6 +49,8 @@ Findings StartupChecks::check_operation(
         add(check_access(table, statements));
         add(check_clock(clock));
         add(check_session_timeouts());
+        for (const auto& advice : sql::index_advice(dialect_, table, catalog_))
+            all.push_back({ErrorCode::schema, advice.text(), {}, Severity::warning});
         add(schema_warnings(table));
     } catch (const Error& error) {
         all.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
@@ -233,8 +236,10 @@ void StartupChecks::check_privileges() {
 void StartupChecks::add_missing_privileges(const std::vector<std::string>& missing) {
     if (missing.empty()) return;
     findings_.push_back(
-        {ErrorCode::schema, std::string(lacks_privileges),
-         fmt::format("{}", fmt::join(missing, "; "))});
+        {.code = ErrorCode::schema,
+         .message = "the database user lacks privileges that the subscription needs",
+         .hint = fmt::format("{}", fmt::join(missing, "; ")),
+         .lists_grants = true});
 }
 
 // Leases and due times are compared with the host's clock, so hosts must agree.

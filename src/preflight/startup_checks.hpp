@@ -13,10 +13,6 @@
 
 namespace rowq::detail::preflight {
 
-// The message of the finding whose hint lists the missing privileges.
-inline constexpr std::string_view lacks_privileges =
-    "the database user lacks privileges that the subscription needs";
-
 // The clock skew tolerated for tables without leases, where skew only shifts due times.
 inline constexpr std::chrono::milliseconds max_clock_skew{10'000};
 

@@ -188,10 +188,4 @@ std::vector<Value> ColumnValues::of_job(std::vector<Value> encoded) const {
     return values;
 }
 
-// The codes are PostgreSQL's, SQLite's, and MySQL's for a NULL and for an omitted column.
-bool is_missing_value(const Error& error) {
-    return error.sqlstate() == "23502" || error.sqlstate() == "1299" ||
-           error.server_text().ends_with("(1048)") || error.server_text().ends_with("(1364)");
-}
-
 } // namespace rowq::detail

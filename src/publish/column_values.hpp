@@ -46,7 +46,4 @@ private:
     std::vector<Value> extra_; // in the order of shape_.columns
 };
 
-// Whether the database rejected an insert because a NOT NULL column had no value.
-[[nodiscard]] bool is_missing_value(const Error& error);
-
 } // namespace rowq::detail

@@ -434,7 +434,7 @@ std::vector<PushResult> PublisherCore::Push::unique(
 Error PublisherCore::State::as_failure(const Error& error) const {
     const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
     const auto text =
-        is_missing_value(error)
+        error.cause() == ErrorCause::missing_value
             ? "a NOT NULL column has no value; supply one with PushOptions::columns (--column)"
             : error.text();
     return with_context({code, "publishing failed: " + text, error.details()});

@@ -300,7 +300,7 @@ std::shared_ptr<const Failure> failure_record(
     const FailedAttempt& failed) {
     constexpr std::size_t max_message_bytes = 2'000;
     constexpr std::size_t max_name_bytes = 255;
-    const auto [attempt, time, message, left_queue] = failed;
+    const auto [attempt, time, message, left_queue, undecodable] = failed;
     const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
         return printable(shortened_error(text, max_bytes), limits.character_bytes);
     };
@@ -315,6 +315,7 @@ std::shared_ptr<const Failure> failure_record(
         {"message", fitted(message, max_message_bytes)}};
     if (attempt > 0) entry["attempt"] = attempt;
     if (!left_queue.empty()) entry["queue"] = fitted(left_queue, max_name_bytes);
+    if (undecodable) entry["code"] = "undecodable";
     failure->entry = entry.dump();
     return failure;
 }

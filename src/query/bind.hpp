@@ -160,6 +160,7 @@ struct FailedAttempt {
     Timestamp time;
     std::string_view message;
     std::string_view left_queue = {}; // the queue that the job leaves for a dead-letter queue
+    bool undecodable = false;
 };
 
 // Cleans and truncates the text, so that the table's columns can store it.

@@ -3,7 +3,6 @@
 
 #include "base/value_conversions.hpp"
 #include "sql/column_types.hpp"
-#include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
 
 #include <rowq/error.hpp>
@@ -18,11 +17,6 @@ std::string Dialect::quote_table(std::string_view name) const {
             ErrorCode::invalid_config, "the table name \"" + std::string(name) +
                                            "\" has more than two parts: use table or schema.table");
     return quote(name.substr(0, dot)) + '.' + quote(name.substr(dot + 1));
-}
-
-std::vector<std::string> Dialect::schema_warnings(
-    const TableSpec& table, const Catalog& catalog) const {
-    return index_advice(*this, table, catalog);
 }
 
 bool Dialect::can_store(

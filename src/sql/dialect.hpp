@@ -245,8 +245,11 @@ public:
     }
 
     // Returns warnings about a schema that works but could be better, each with the DDL to fix it.
+    // Missing indexes are left to index_advice().
     [[nodiscard]] virtual std::vector<std::string> schema_warnings(
-        const TableSpec& table, const Catalog& catalog) const;
+        const TableSpec&, const Catalog&) const {
+        return {};
+    }
 
     [[nodiscard]] virtual std::string index_ddl(
         const TableSpec& table, const IndexParts& index) const = 0;

@@ -107,6 +107,7 @@ std::optional<KeyPlans> key_plans(
     const TableSql t = for_one_bucket({dialect, by_key, catalog});
     const bool by_rows = !dialect.index_features().recursive_skip_scan;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
+    const auto advice = key_index_advice(dialect, table, catalog);
     KeySearchPlan search{
         select_front_keys(for_one_bucket({dialect, table, catalog})),
         select_key_page(t, " IS NOT NULL"), select_key_page(t, " > " + Parameter::key)};
@@ -117,7 +118,7 @@ std::optional<KeyPlans> key_plans(
         search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));
     return KeyPlans{
         claim_plan(KeyScope::one_key), claim_plan(KeyScope::null_key), std::move(search),
-        key_index_advice(dialect, table, catalog)};
+        advice ? advice->text() : ""};
 }
 
 } // namespace rowq::detail::sql

@@ -64,52 +64,53 @@ IndexParts status_index(const Dialect& dialect, const TableSpec& table) {
 
 } // namespace
 
-std::vector<std::string> index_advice(
+std::vector<IndexAdvice> index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
-    std::vector<std::string> texts;
+    std::vector<IndexAdvice> missing;
     const auto claims = choose_claim_index(dialect, table, catalog);
     if (claims.index == nullptr)
-        texts.push_back(
-            "no index serves the claim order, so claims slow down as the backlog grows; add: " +
-            claim_index_ddl(dialect, table));
+        missing.push_back(
+            {"no index serves the claim order, so claims slow down as the backlog grows",
+             claim_index_ddl(dialect, table)});
     else if (!claims.skips_finished)
-        texts.push_back(
-            "claims scan finished rows in index \"" + claims.index->name +
-            "\" and slow down as these accumulate; add: " + claim_index_ddl(dialect, table));
+        missing.push_back(
+            {"claims scan finished rows in index \"" + claims.index->name +
+                 "\" and slow down as these accumulate",
+             claim_index_ddl(dialect, table)});
     else if (table.writes_running() && !choose_lease_index(dialect, table, catalog).skips_finished)
-        texts.push_back(
-            "no index finds the running jobs, so the search for expired leases reads the whole table; add: " +
-            dialect.index_ddl(table, status_index(dialect, table)));
+        missing.push_back(
+            {"no index finds the running jobs, so the search for expired leases reads the whole table",
+             dialect.index_ddl(table, status_index(dialect, table))});
     else if (
         table.dead_head_blocks() && table.has(Status::dead) &&
         !choose_status_index(dialect, table, catalog).skips_finished)
-        texts.push_back(
-            "no index finds the dead jobs of a FIFO group, so claims read finished rows; add: " +
-            dialect.index_ddl(table, status_index(dialect, table)));
-    if (auto advice = table.fair() ? key_index_advice(dialect, table, catalog) : "";
-        !advice.empty())
-        texts.push_back(std::move(advice));
+        missing.push_back(
+            {"no index finds the dead jobs of a FIFO group, so claims read finished rows",
+             dialect.index_ddl(table, status_index(dialect, table))});
+    if (auto advice = table.fair() ? key_index_advice(dialect, table, catalog) : std::nullopt)
+        missing.push_back(std::move(*advice));
     if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
-        return texts;
+        return missing;
     const auto leases = choose_lease_index(dialect, table, catalog);
     // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
     // range.
     const bool reads_whole_group = table.all_groups() && !dialect.index_features().partial;
     if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
-        texts.push_back(
-            "no index finds the running job of a FIFO group, so large groups slow claims; add: " +
-            in_flight_index_ddl(dialect, table));
-    return texts;
+        missing.push_back(
+            {"no index finds the running job of a FIFO group, so large groups slow claims",
+             in_flight_index_ddl(dialect, table)});
+    return missing;
 }
 
-std::string key_index_advice(
+std::optional<IndexAdvice> key_index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
-    return "no index finds the pending jobs of one partition key, so claims slow down as the table "
-           "grows; add: " +
-           claim_index_ddl(dialect, by_key);
+    return IndexAdvice{
+        "no index finds the pending jobs of one partition key, so claims slow down as the table "
+        "grows",
+        claim_index_ddl(dialect, by_key)};
 }
 
 IndexParts claim_index(const Dialect& dialect, const TableSpec& table) {

@@ -5,15 +5,19 @@
 
 namespace rowq::detail::sql {
 
-// In each text of index_advice(), this comes between the warning and the DDL.
-inline constexpr std::string_view advice_separator = "; add: ";
+struct IndexAdvice {
+    std::string problem;
+    std::string ddl; // creates the index
+
+    [[nodiscard]] std::string text() const { return problem + "; add: " + ddl; }
+};
 
 // Returns a warning, with the DDL to fix it, for each index that is missing or inefficient.
-[[nodiscard]] std::vector<std::string> index_advice(
+[[nodiscard]] std::vector<IndexAdvice> index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // The same for the index that serves claims of one partition key. Empty if it exists.
-[[nodiscard]] std::string key_index_advice(
+[[nodiscard]] std::optional<IndexAdvice> key_index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
 
 // All indexes that subscriptions to the table need, starting with the claim index.

@@ -96,7 +96,8 @@ TEST_F(ExplainReasons, a_fifo_head_is_decisive_only_if_it_cannot_run_either) {
 
 TEST_F(ExplainReasons, a_redriven_job_is_not_backing_off) {
     job().state = JobState::scheduled;
-    job().last_error = "[json.exception.parse_error.101] unexpected end of input";
+    job().last_error = "a custom codec's own words";
+    job().errors.push_back({.undecodable = true});
     EXPECT_EQ(codes(), "not_due");
     job().attempt = 2;
     EXPECT_EQ(codes(), "backing_off undecodable");

@@ -82,7 +82,7 @@ void add_startup_findings(
     for (const auto& finding : findings) {
         const Error error(finding.code, finding.message, finding.details);
         if (error.retryable()) throw Error(error);
-        if (finding.message == preflight::lacks_privileges) {
+        if (finding.lists_grants) {
             exam.add_missing_privileges(
                 Severity::error, "the database user cannot run workers", finding.hint);
             continue;
@@ -162,19 +162,15 @@ void check_access(Examination& exam) {
 void check_indexes(Examination& exam) {
     auto& subscription = exam.subscription();
     const auto t = subscription.table_sql();
-    auto warnings = subscription.checks().schema_warnings(t.table);
     for (const auto& advice : sql::index_advice(t.dialect, t.table, t.catalog)) {
-        std::erase_if(warnings, [&](const auto& warning) { return warning.message == advice; });
-        const auto split = advice.find(sql::advice_separator);
         exam.add(
             {"missing_claim_index",
              Severity::warning,
-             advice.substr(0, split),
+             advice.problem,
              {},
-             exam.queries().online(
-                 advice.substr(split + sql::advice_separator.size()), t.catalog)});
+             exam.queries().online(advice.ddl, t.catalog)});
     }
-    add_startup_findings(exam, "schema_warning", warnings);
+    add_startup_findings(exam, "schema_warning", subscription.checks().schema_warnings(t.table));
 }
 
 void check_claim_plan(Examination& exam) {

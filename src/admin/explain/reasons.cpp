@@ -49,14 +49,6 @@ std::string similar_name(const std::string& wanted, const std::set<std::string>&
     return nearest;
 }
 
-// Recognizes the messages of rowq's own codecs. Those of custom codecs look like any other failure.
-bool is_decode_error(std::string_view error) {
-    constexpr std::array<std::string_view, 6> prefixes{
-        "[json.exception.",         "the payload is ",   "the column is NULL",
-        "the column's content can", "a column's number", "the custom fetch query returned no row"};
-    return std::ranges::any_of(prefixes, [&](auto prefix) { return error.starts_with(prefix); });
-}
-
 // Returns, for example, "session 4711" or "a transaction, probably that of session 4711,".
 std::string holder_name(const HeldLock& lock) {
     if (lock.holders.empty()) return "another session";
@@ -389,7 +381,7 @@ void ReasonList::add_dead(bool moved) {
 }
 
 void ReasonList::add_recorded_decode_error() {
-    if (!is_decode_error(job().last_error.value_or(""))) return;
+    if (job().errors.empty() || !job().errors.back().undecodable) return;
     reasons_.push_back(
         {"undecodable",
          "Its last error shows that the job's data does not fit the type that its handler expects.",

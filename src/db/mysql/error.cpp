@@ -43,8 +43,11 @@ KnownMysqlError classify(unsigned number) {
         {locked_nowait, lock_not_available, "a lock was not available in time"},
         {ER_DUP_ENTRY, duplicate},
         {ER_TABLE_EXISTS_ERROR, duplicate},
+        {ER_DUP_FIELDNAME, duplicate},
         {ER_DUP_KEYNAME, duplicate},
         {ER_DB_CREATE_EXISTS, duplicate},
+        {ER_BAD_NULL_ERROR, missing_value},
+        {ER_NO_DEFAULT_FOR_FIELD, missing_value},
         {ER_ACCESS_DENIED_ERROR, permission_denied},
         {ER_SPECIFIC_ACCESS_DENIED_ERROR, permission_denied},
         {ER_DBACCESS_DENIED_ERROR, permission_denied, "the user lacks a required privilege"},
@@ -125,6 +128,7 @@ bool is_read_only(const MysqlFailure& failure) {
 Error::Details details_of(const MysqlFailure& failure) {
     Error::Details details;
     details.sqlstate = failure.state;
+    details.error_number = failure.number;
     details.server_text = fmt::format("{} ({})", sanitized_message(failure), failure.number);
     details.cause = is_read_only(failure) ? ErrorCause::read_only : classify(failure.number).cause;
     if (is_aborted_commit(failure)) details.cause = ErrorCause::conflict;
@@ -168,7 +172,7 @@ bool ends_session(const MysqlFailure& failure) noexcept {
 Error statement_error(const MysqlFailure& failure, bool preparing) {
     const auto why = classify(failure.number).reason;
     const bool invalid_sql = preparing && failure.state.starts_with("42") &&
-                             classify(failure.number).cause == ErrorCause::other;
+                             classify(failure.number).cause != ErrorCause::permission_denied;
     const auto code =
         invalid_sql || is_schema_mismatch(failure.number) ? ErrorCode::schema : ErrorCode::database;
     return {

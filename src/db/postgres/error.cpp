@@ -37,12 +37,13 @@ constexpr std::array<std::string_view, 6> retryable_states{"25006", "40001", "40
 constexpr std::array<std::string_view, 8> schema_mismatches{"42P01", "42703", "42P18", "42883",
                                                             "42804", "3F000", "42P02", "42846"};
 
-constexpr std::array<std::string_view, 4> duplicates{"23505", "42P06", "42P07", "42710"};
+constexpr std::array<std::string_view, 5> duplicates{"23505", "42701", "42P06", "42P07", "42710"};
 
 ErrorCause cause_of(std::string_view state) {
     if (state == "40001" || state == "40P01") return ErrorCause::conflict;
     if (state == "55P03") return ErrorCause::lock_not_available;
     if (state == "25006") return ErrorCause::read_only;
+    if (state == "23502") return ErrorCause::missing_value;
     if (is_one_of(state, duplicates)) return ErrorCause::duplicate;
     if (state == "42501" || state.starts_with("28")) return ErrorCause::permission_denied;
     return ErrorCause::other;
@@ -134,9 +135,11 @@ Error statement_error(const PGresult& response, bool preparing) {
                         (is_stale_statement(response) && !invalid_sql);
     details.cause = migrated ? ErrorCause::conflict : cause_of(state);
     const bool schema = migrated || invalid_sql || is_one_of(state, schema_mismatches);
-    const bool moved =
+    details.row_moved =
         state == "40001" && field(response, PG_DIAG_SOURCE_FUNCTION) == "heapam_tuple_lock";
-    const auto why = moved ? moved_row_reason : reason(state);
+    const std::string_view why = details.row_moved
+                                     ? "a concurrent transaction moved a row to another partition"
+                                     : reason(state);
     return {
         schema ? ErrorCode::schema : ErrorCode::database,
         fmt::format("PostgreSQL refused the statement{}{}", why.empty() ? "" : ": ", why),

@@ -17,11 +17,15 @@ namespace rowq::detail::db {
 namespace {
 
 // No code maps to ErrorCause::conflict, because SQLite serializes writers.
-ErrorCause cause_of(int code) {
+ErrorCause cause_of(int code, std::string_view message) {
+    // SQLite has one code for all invalid statements. It never translates its messages.
+    if (code == SQLITE_ERROR && message.starts_with("duplicate column"))
+        return ErrorCause::duplicate;
     switch (code) {
     case SQLITE_CONSTRAINT_PRIMARYKEY:
     case SQLITE_CONSTRAINT_ROWID:
     case SQLITE_CONSTRAINT_UNIQUE: return ErrorCause::duplicate;
+    case SQLITE_CONSTRAINT_NOTNULL: return ErrorCause::missing_value;
     default: break;
     }
     switch (code & 0xff) {
@@ -34,11 +38,12 @@ ErrorCause cause_of(int code) {
 }
 
 Error::Details details_of(sqlite3* db, int code) {
+    const char* const message = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code);
     return {
         .sqlstate = std::to_string(code),
-        .server_text = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code),
+        .server_text = message,
         .retryable = is_sqlite_busy(code) || (code & 0xff) == SQLITE_FULL, // space may be freed
-        .cause = cause_of(code)};
+        .cause = cause_of(code, message)};
 }
 
 std::string lock_timeout_text(std::string_view display_name, std::chrono::milliseconds waited) {

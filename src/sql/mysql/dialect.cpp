@@ -271,9 +271,7 @@ std::string Mysql::list_of(
 
 std::vector<std::string> Mysql::schema_warnings(
     const TableSpec& table, const Catalog& catalog) const {
-    auto texts = index_advice(*this, table, catalog);
-    for (auto& text : mysql_type_warnings(*this, table, catalog)) texts.push_back(std::move(text));
-    return texts;
+    return mysql_type_warnings(*this, table, catalog);
 }
 
 // Ignores the predicate, because MySQL and MariaDB have no partial indexes.

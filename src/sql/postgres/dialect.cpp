@@ -269,10 +269,7 @@ public:
     bool checks_ids() const noexcept override { return true; }
     std::vector<std::string> schema_warnings(
         const TableSpec& table, const Catalog& catalog) const override {
-        auto warnings = Dialect::schema_warnings(table, catalog);
-        for (auto& warning : postgres_partition_warnings({*this, table, catalog}))
-            warnings.push_back(std::move(warning));
-        return warnings;
+        return postgres_partition_warnings({*this, table, catalog});
     }
     std::string list_of(std::span<const Id> ids) const override {
         std::string list = "{";

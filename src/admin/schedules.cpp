@@ -17,14 +17,16 @@ struct OpenSchedules {
         const detail::admin::Source& source,
         std::chrono::milliseconds lock_timeout = default_lock_timeout)
         : table(source.described()),
+          effects(source.push_effects()),
           database(source.database()),
           store(*database, table.name(), database->lock_limits(lock_timeout)) {}
 
     [[nodiscard]] detail::cron::ScheduledJobs jobs() const {
-        return {*database, table, store.limits()};
+        return {*database, table, effects, store.limits()};
     }
 
     const detail::TableSpec& table;
+    const detail::PushEffectsByTable& effects;
     std::shared_ptr<detail::db::Database> database;
     detail::cron::ScheduleStore store;
 };

@@ -19,6 +19,7 @@ namespace rowq::detail::admin {
 Source::Source(Broker& broker, TableSpec table, AdminOptions options)
     : database_(database_of(broker)),
       notifier_(notifier_of(broker)),
+      push_effects_(push_effects_of(broker)),
       table_(std::move(table)),
       options_(std::move(options)) {}
 

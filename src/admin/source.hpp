@@ -3,6 +3,7 @@
 
 #include "db/database.hpp"
 #include "db/fork.hpp"
+#include "publish/inserts.hpp"
 #include "sql/catalog.hpp"
 #include "sql/table_sql.hpp"
 
@@ -42,6 +43,7 @@ public:
     [[nodiscard]] std::shared_ptr<db::Database> database() const;
     [[nodiscard]] const TableSpec& described() const noexcept { return table_; }
     [[nodiscard]] const AdminOptions& options() const noexcept { return options_; }
+    [[nodiscard]] const PushEffectsByTable& push_effects() const noexcept { return push_effects_; }
 
     // A copy that uses another database, which the caller must keep alive.
     [[nodiscard]] Source through(const std::shared_ptr<db::Database>& other) const;
@@ -56,6 +58,7 @@ private:
     db::OwningProcess process_;
     std::weak_ptr<db::Database> database_;
     std::weak_ptr<notify::Notifier> notifier_;
+    PushEffectsByTable push_effects_;
     TableSpec table_;
     AdminOptions options_;
 };

@@ -264,7 +264,7 @@ void BrokerCore::check() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     static_cast<void>(open_all(pools));
-    schedules_.check(*database_);
+    schedules_.check(*database_, push_effects_of(*this));
 }
 
 void BrokerCore::start() {
@@ -327,7 +327,8 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
     }
     if (!key_upkeep_.empty()) grow_pool(1);
     schedules_.open(
-        runtime_, *database_, *notifier_, options_, subscriptions_, [this](std::string_view table) {
+        runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_,
+        [this](std::string_view table) {
             const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
             return agent == agents_.end() || agent->has_control_tables();
         });

@@ -24,20 +24,21 @@ void BrokerSchedules::declare(TableSpec table, Schedule schedule) {
     }
 }
 
-void BrokerSchedules::check(db::Database& database) const {
-    for (const auto& [name, declared] : declared_) store(database, declared, true);
+void BrokerSchedules::check(db::Database& database, const PushEffectsByTable& effects) const {
+    for (const auto& [name, declared] : declared_) store(database, effects, declared, true);
 }
 
 void BrokerSchedules::open(
-    const runtime::Runtime& runtime, db::Database& database, notify::Notifier& notifier,
-    const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
+    const runtime::Runtime& runtime, db::Database& database, const PushEffectsByTable& effects,
+    notify::Notifier& notifier, const BrokerConfig& options,
+    const std::deque<consume::SubscriptionConfig>& subscriptions,
     const std::function<bool(std::string_view table)>& may_have_control_tables) {
     runners_.clear();
     if (!options.use_control_tables && !declared_.empty())
         throw Error(
             ErrorCode::invalid_config,
             "schedules are stored in the control tables: remove use_control_tables(false)");
-    for (const auto& [name, declared] : declared_) store(database, declared);
+    for (const auto& [name, declared] : declared_) store(database, effects, declared);
 
     // A broker that drains must run out of jobs, so it does not add any.
     const auto drains = [](const auto& config) { return config.options->drain || config.only_job; };
@@ -52,6 +53,7 @@ void BrokerSchedules::open(
         callbacks.description = [this, table, &subscriptions](const auto& one) -> const TableSpec& {
             return description(table, one, subscriptions);
         };
+        callbacks.effects = effects;
         callbacks.enqueued = [table, &notifier,
                               &options](std::string_view queue, std::size_t jobs) {
             wake_process(table, queue);
@@ -96,11 +98,13 @@ const TableSpec& BrokerSchedules::description(
     return *ranked.rbegin()->second;
 }
 
-void BrokerSchedules::store(db::Database& database, const Declared& declared, bool dry_run) try {
+void BrokerSchedules::store(
+    db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
+    bool dry_run) try {
     const auto limits = database.lock_limits(default_lock_timeout);
     cron::ScheduleStore stored(database, declared.table.name(), limits);
     stored.require();
-    const cron::ScheduledJobs jobs(database, declared.table, limits);
+    const cron::ScheduledJobs jobs(database, declared.table, effects, limits);
     for (const auto& [name, schedule] : declared.schedules) try {
             if (dry_run)
                 jobs.check(schedule);

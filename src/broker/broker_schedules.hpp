@@ -21,14 +21,15 @@ public:
     void declare(TableSpec table, Schedule schedule);
 
     // Throws as open() would, but stores nothing.
-    void check(db::Database& database) const;
+    void check(db::Database& database, const PushEffectsByTable& effects) const;
 
     // Stores the declared schedules and creates the runners. Throws Error if a schedule does not fit
     // its table or cannot be stored; it may then be called again. The arguments must outlive this
     // object.
     void open(
-        const runtime::Runtime& runtime, db::Database& database, notify::Notifier& notifier,
-        const BrokerConfig& options, const std::deque<consume::SubscriptionConfig>& subscriptions,
+        const runtime::Runtime& runtime, db::Database& database, const PushEffectsByTable& effects,
+        notify::Notifier& notifier, const BrokerConfig& options,
+        const std::deque<consume::SubscriptionConfig>& subscriptions,
         const std::function<bool(std::string_view table)>& may_have_control_tables);
 
     [[nodiscard]] std::list<cron::ScheduleRunner>& runners() noexcept { return runners_; }
@@ -39,7 +40,9 @@ private:
         std::map<std::string, Schedule> schedules = {}; // by name
     };
 
-    static void store(db::Database& database, const Declared& declared, bool dry_run = false);
+    static void store(
+        db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
+        bool dry_run = false);
     [[nodiscard]] const TableSpec& description(
         const std::string& table, const Schedule& schedule,
         const std::deque<consume::SubscriptionConfig>& subscriptions) const;

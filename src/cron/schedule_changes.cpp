@@ -73,21 +73,25 @@ EnqueuedRuns enqueue_runs(
     ScheduleStore& store, const ScheduledJobs& jobs, const StoredSchedule& stored,
     ScheduleInfo state, Progress progress, std::span<const Timestamp> runs, Timestamp now,
     bool keeps_last_job) {
-    if (!runs.empty()) jobs.check(state.schedule);
     if (!runs.empty() && !keeps_last_job) progress.clear_former_traits();
+    const auto encoded = progress.encode(stored.next_revision(), state.next_run);
     EnqueuedRuns result;
-    result.committed = store.advance(
-        stored,
-        [&](db::Transaction& transaction) {
-            if (runs.empty()) return state;
-            result.last_job = jobs.insert(transaction, state.schedule, runs, now);
+    if (runs.empty()) {
+        result.committed = store.advance(
+            stored, [&](db::Transaction&) { return state; }, encoded);
+        return result;
+    }
+    jobs.push(state.schedule, runs, now, [&](const ScheduledJobs::Insert& insert) {
+        const auto enqueue = [&](db::Transaction& transaction) {
+            result.last_job = insert(transaction);
             state.last_run = runs.back();
             if (keeps_last_job) return state;
             state.last_job.reset();
             if (result.last_job) state.last_job = rowq::to_string(*result.last_job);
             return state;
-        },
-        progress.encode(stored.next_revision(), state.next_run));
+        };
+        return result.committed = store.advance(stored, enqueue, encoded);
+    });
     return result;
 }
 

@@ -162,7 +162,9 @@ std::vector<UpcomingRun> ScheduleRunner::review() try {
 bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     const auto jobs_of = [this](const Schedule& schedule) -> const ScheduledJobs& {
         const TableSpec& table = callbacks_.description(schedule);
-        return jobs_.try_emplace(&table, store_.database(), table, store_.limits()).first->second;
+        return jobs_
+            .try_emplace(&table, store_.database(), table, callbacks_.effects, store_.limits())
+            .first->second;
     };
     const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);
     blocked_tries_.erase(due.name);

@@ -68,6 +68,7 @@ public:
         std::function<bool()> may_have_schedules; // nothing is sent while this returns false
         // The description with which to insert a schedule's jobs. It must outlive the runner.
         std::function<const TableSpec&(const Schedule&)> description;
+        PushEffectsByTable effects;
         std::function<void(std::string_view queue, std::size_t jobs)> enqueued;
         std::function<void(std::string_view text)> warn;
     };

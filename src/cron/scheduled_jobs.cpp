@@ -1,11 +1,12 @@
 #include "cron/scheduled_jobs.hpp"
 
 #include "base/json_object.hpp"
-#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "claim/open_queue.hpp"
 #include "cron/definition.hpp"
+#include "publish/plain_push.hpp"
+#include "publish/push_checks.hpp"
 #include "query/bind.hpp"
 #include "sql/column_types.hpp"
 #include "sql/job_view.hpp"
@@ -16,6 +17,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -23,9 +25,39 @@ namespace rowq::detail::cron {
 
 namespace {
 
-// Binary data must not be bound as text.
-Value scheduled_payload(const std::string& payload) {
-    return is_text_id(payload) ? Value(payload) : Value(copy_bytes(payload));
+class StoppedClock final : public Clock {
+public:
+    explicit StoppedClock(Timestamp time) : time_(time) {}
+    [[nodiscard]] Timestamp now() const override { return time_; }
+
+private:
+    Timestamp time_;
+};
+
+// Any worker must be able to insert, although its description was written for consuming. So the catalog
+// decides whether a column is really generated.
+PushTarget schedule_target(
+    db::Database& database, const TableSpec& table, const db::RunOptions& limits) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto statement = dialect.catalog_columns(table);
+    const auto call = query::bind(statement, {});
+    const auto rows = std::move(database.read({&call, 1}, limits).front());
+    auto catalog = sql::read_catalog(rows.values, rows.columns, {}, 0);
+    if (catalog.columns.empty())
+        throw Error(
+            ErrorCode::schema,
+            fmt::format("there is no table {} in {}", table.name(), database.name()));
+    if (!table.has(Role::payload) || catalog.find(table.column(Role::payload)) == nullptr)
+        throw Error(
+            ErrorCode::schema,
+            "schedules need a table with a payload column, and a description that names it");
+    auto description = table.as_declared();
+    // The job's worker may read the headers although this process's description omits them.
+    if (!table.has(Role::headers) && claim::is_standard_table(catalog) &&
+        catalog.find("headers") != nullptr && table.find_named("headers") == nullptr)
+        add_column(description, Role::headers, "headers", true);
+    for (auto& column : description.columns) column.infers_generated = column.generated;
+    return {dialect, description, std::move(catalog)};
 }
 
 std::uint64_t payload_hash(const std::string& payload) { return claim::lock_number({payload}); }
@@ -36,54 +68,36 @@ JobTraits job_traits(const Schedule& schedule) {
     return {schedule.queue, payload_hash(schedule.payload)};
 }
 
-ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOptions limits)
+ScheduledJobs::ScheduledJobs(
+    db::Database& database, TableSpec table, const PushEffectsByTable& effects,
+    db::RunOptions limits)
     : database_(database),
       dialect_(sql::dialect_for(database.kind())),
       table_(std::move(table)),
-      limits_(limits) {
+      limits_(limits),
+      target_(schedule_target(database, table_, limits)),
+      effects_(effects(fitted_)) {
     if (table_.bucketed()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
-    const auto statement = dialect_.catalog_columns(table_);
-    const auto call = query::bind(statement, {});
-    const auto rows = std::move(database_.read({&call, 1}, limits_).front());
-    catalog_ = sql::read_catalog(rows.values, rows.columns, {}, 0);
-    if (catalog_.columns.empty())
-        throw Error(
-            ErrorCode::schema,
-            fmt::format("there is no table {} in {}", table_.name(), database_.name()));
-    if (!table_.has(Role::payload) || catalog_.find(table_.column(Role::payload)) == nullptr)
-        throw Error(
-            ErrorCode::schema,
-            "schedules need a table with a payload column, and a description that names it");
-    table_.omit_missing_columns(catalog_);
-    claim::apply_time_precision(dialect_, catalog_, table_);
+    for (auto* one : {&table_, &fitted_}) {
+        one->omit_missing_columns(catalog_);
+        claim::apply_time_precision(dialect_, catalog_, *one);
+    }
 }
 
 void ScheduledJobs::check(const Schedule& schedule) const {
     const auto reject_if = [](bool is_wrong, std::string_view why) {
         if (is_wrong) throw Error(ErrorCode::invalid_config, why);
     };
-    reject_if(
-        table_.has(Role::queue) && schedule.queue.empty(),
-        "the table has a queue column: specify the schedule's queue");
-    reject_if(
-        !table_.has(Role::queue) && !schedule.queue.empty(),
-        "the table's description has no queue column: leave the queue out");
-    reject_if(
-        !schedule.kind.empty() && !table_.has(Role::kind),
-        preflight::missing_kind_column(dialect_, table_));
-    reject_if(
-        schedule.priority && !table_.has(Role::priority),
-        "the table's description has no priority column: leave the priority out");
-    reject_if(
-        schedule.partition_key && !table_.keyed(),
-        "the table's description has no partition_key column: leave the partition key out");
+    check_destination(fitted_, schedule.queue, false);
+    std::vector settings{settings_for(schedule, Clock().now())};
+    const bool has_effects = effects_for(settings) != nullptr;
     reject_if(
         groups_by_key(table_.ordering()) && needs_value(Role::partition_key) &&
             !schedule.partition_key &&
             !schedule.columns.contains(table_.column(Role::partition_key)),
         "the table is ordered by key: give the schedule a partition key");
     reject_if(
-        !table_.find(Role::id)->generated && !supplies_uuid(),
+        !table_.find(Role::id)->generated && !fitted_.id_format() && needs_value(Role::id),
         "a schedule cannot supply an id: describe the id column as generated or as a UUID");
     reject_if(
         schedule.columns.contains(table_.column(Role::id)),
@@ -91,57 +105,53 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     reject_if(
         schedule.overlap == Overlap::skip && !learns_ids(),
         "the database does not report the ids of this table's new jobs: allow overlap");
-    for (const auto& [name, value] : schedule.columns)
-        reject_if(
-            catalog_.find(name) == nullptr, fmt::format("the table has no column \"{}\"", name));
-    static_cast<void>(ColumnValues(table_, schedule.queue, push_options(schedule, {}), 1));
+    reject_if(
+        has_effects && !learns_ids(),
+        "the schedule's options need the ids of its jobs, which the database does not report: use an AUTO_INCREMENT or UUID id");
 }
 
-std::optional<Id> ScheduledJobs::insert(
-    db::Transaction& transaction, const Schedule& schedule, std::span<const Timestamp> runs,
-    Timestamp now) const {
-    const auto buckets = shards_ ? shards_->node_for_new_jobs().buckets : std::vector<Bucket>();
-    if (shards_) // the schedule's row is on the coordinator
-        shards_->require_two_phase_commit(query::run_in(transaction), buckets.front());
-    std::optional<Id> id;
-    for (const auto run : runs) {
-        auto options = push_options(schedule, run);
-        if (needs_value(Role::created_at))
-            options.columns.emplace(table_.column(Role::created_at), now);
-        const auto uuid_text = supplies_uuid() ? format_uuid(as_chars(generate_uuid())) : "";
-        if (!uuid_text.empty()) options.columns.emplace(table_.column(Role::id), uuid_text);
+void ScheduledJobs::push(
+    const Schedule& schedule, std::span<const Timestamp> runs, Timestamp now,
+    const std::function<bool(const Insert&)>& transact) const try {
+    check(schedule);
+    const StoppedClock clock(now);
+    const PublisherCore::EncodeJob encode = [&](std::size_t) {
+        return encode_text_payload(schedule.payload);
+    };
+    Inserts inserts{{dialect_, fitted_}, statements_, clock, encode, {}};
+    for (const auto run : runs) inserts.settings.push_back(settings_for(schedule, run));
+    const auto effects = effects_for(inserts.settings);
+    inserts.needs_ids = effects != nullptr;
+    if (shards_) inserts.buckets = shards_->node_for_new_jobs().buckets;
 
-        const ColumnValues columns(table_, schedule.queue, options, 1);
-        auto shape = columns.shape();
-        shape.buckets = buckets;
-        auto values = columns.of_job({scheduled_payload(schedule.payload)});
-        if (needs_value(Role::attempt)) {
-            shape.columns.push_back(table_.column(Role::attempt));
-            values.emplace_back(std::int64_t{table_.first_attempt()});
-        }
-        const query::NewRow row{
-            .priority = options.priority.value_or(0),
-            .attempt = table_.first_attempt(),
-            .status = table_.value(Status::pending),
-            .headers = columns.headers(),
-            .partition_key = schedule.partition_key ? Value(*schedule.partition_key) : Value(),
-            .values = values};
-        const auto statement = sql::insert_jobs({dialect_, table_}, shape);
-        const auto due_at = table_.time(Role::due_at).round_due_time(now, now);
-        const auto result = query::run_in(transaction)(query::bind(
-            statement, {.queue = schedule.queue, .now = now, .due_at = due_at, .row = &row}));
+    std::optional<Id> last;
+    PlainPush jobs(inserts, runs.size(), effects.get(), [&](std::size_t, const Id& id) {
+        if (learns_ids()) last = id;
+    });
+    const bool committed = transact([&](db::Transaction& transaction) {
+        if (shards_) // the schedule's row is on the coordinator
+            shards_->require_two_phase_commit(query::run_in(transaction), inserts.buckets.front());
+        last.reset();
+        jobs.run(transaction, PlainPush::Commit::by_caller);
+        if (!last && schedule.overlap == Overlap::skip)
+            throw Error(
+                ErrorCode::publish,
+                "the server returned no id for the job: check that no trigger skips the row, or allow overlap");
+        return last;
+    });
+    if (committed && effects) effects->committed();
+} catch (const Error& error) {
+    if (error.cause() == ErrorCause::missing_value)
+        target_.report_missing_columns(schedule.queue, settings_for(schedule, now).options);
+    throw;
+}
 
-        if (!uuid_text.empty())
-            id = uuid_text;
-        else if (learns_ids() && result.rows() > 0) // a trigger may have diverted the row
-            id = query::decode_id(statement, result.at(0, 0));
-    }
-    if (!id && schedule.overlap == Overlap::skip)
-        throw Error(
-            ErrorCode::publish,
-            "the server returned no id for the job: check that no trigger skips the row, or allow "
-            "overlap");
-    return id;
+std::shared_ptr<PushEffects> ScheduledJobs::effects_for(
+    std::vector<Inserts::Settings>& settings) const {
+    return effects_(settings, [this](const std::string& text) {
+        const db::Query statement(text);
+        return database_.read(std::array{db::make_call(statement)}, limits_).front();
+    });
 }
 
 // Some tables reuse ids, so the row must also have the schedule's header or else its payload. A JSON
@@ -178,31 +188,23 @@ bool ScheduledJobs::last_is_unfinished(
     return run && run->schedule == schedule.name;
 }
 
-PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run) const {
+Inserts::Settings ScheduledJobs::settings_for(const Schedule& schedule, Timestamp run) const {
     JsonMembers headers;
     for (const auto& [name, value] : schedule.headers) headers.push_back({name, quote_json(value)});
-    // The job's worker may read the headers although this process's description omits them.
-    const bool has_undescribed_headers =
-        !table_.has(Role::headers) && claim::is_standard_table(catalog_) &&
-        catalog_.find("headers") != nullptr && table_.find_named("headers") == nullptr;
     const auto add_if_stored = [&](const char* name, const std::string& value) {
-        if (table_.has(Role::headers) || has_undescribed_headers || table_.is_header_column(name))
+        if (fitted_.has(Role::headers) || fitted_.is_header_column(name))
             headers.push_back({name, quote_json(value)});
     };
     add_if_stored(schedule_header, schedule.name);
     add_if_stored(scheduled_at_header, ScheduledRun{.time = run}.time_text());
 
     PushOptions options{.priority = schedule.priority};
-    if (!options.priority && needs_value(Role::priority)) options.priority = 0;
-    if (needs_value(Role::due_at)) options.delay = std::chrono::microseconds(0);
-    if (has_undescribed_headers)
-        options.columns.emplace("headers", join_json_object(headers));
-    else if (!headers.empty())
-        options.headers = join_json_object(headers);
+    if (!headers.empty()) options.headers = join_json_object(headers);
     if (!schedule.kind.empty()) options.kind = schedule.kind;
     if (schedule.partition_key) options.partition_key = *schedule.partition_key;
-    for (const auto& [name, value] : schedule.columns) options.columns.emplace(name, value);
-    return options;
+    for (const auto& [name, value] : schedule.columns)
+        options.columns.emplace(name, target_.convert(name, value));
+    return checked_settings(dialect_, fitted_, schedule.queue, options, 1, Clock());
 }
 
 bool ScheduledJobs::needs_value(Role role) const {
@@ -210,17 +212,9 @@ bool ScheduledJobs::needs_value(Role role) const {
     return column != nullptr && !sql::is_filled_by_database(*column);
 }
 
-// MySQL cannot return a UUID that a default has generated.
-bool ScheduledJobs::supplies_uuid() const {
-    const auto* column = catalog_.find(table_.column(Role::id));
-    return table_.id_format() ||
-           (column != nullptr && sql::has_uuid_type(*column) &&
-            (needs_value(Role::id) || !dialect_.capabilities().insert_returning));
-}
-
 bool ScheduledJobs::learns_ids() const {
     const auto* column = catalog_.find(table_.column(Role::id));
-    return dialect_.capabilities().insert_returning || supplies_uuid() ||
+    return dialect_.capabilities().insert_returning || fitted_.id_format() ||
            (column != nullptr && sql::is_sequence(*column));
 }
 

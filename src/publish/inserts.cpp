@@ -125,6 +125,10 @@ std::vector<Id> Inserts::ids(const std::vector<Value>& rows, const db::Result& r
             id = std::in_range<std::int64_t>(number) ? Id(static_cast<std::int64_t>(number))
                                                      : Id(std::to_string(number));
         }
+        if (!id && !needs_ids) { // a trigger may have diverted the row to another table
+            if (std::holds_alternative<Null>(supplied)) continue;
+            id = query::decode_id(id_format, supplied);
+        }
         if (!id)
             throw Error(
                 ErrorCode::publish,

@@ -65,6 +65,7 @@ struct Inserts {
     std::uint64_t step = 1;
     std::vector<Bucket> buckets = {};         // see sql::InsertShape::buckets
     const sql::Catalog* catalog = &t.catalog; // empty, except in unique pushes
+    bool needs_ids = true;                    // if false, ids() omits those that it cannot learn
 };
 
 // What a feature outside the core writes in the transaction of one push.
@@ -91,6 +92,9 @@ public:
     virtual void committed() noexcept = 0;
 };
 
-[[nodiscard]] PushEffects::Source push_effects_of(Broker& broker, const TableSpec& table);
+// Returns the effects of a broker's pushes to a table. May outlive the broker.
+using PushEffectsByTable = std::function<PushEffects::Source(const TableSpec&)>;
+[[nodiscard]] PushEffectsByTable push_effects_of(BrokerCore& core);
+[[nodiscard]] PushEffectsByTable push_effects_of(Broker& broker);
 
 } // namespace rowq::detail

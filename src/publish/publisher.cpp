@@ -6,7 +6,8 @@
 #include "db/fork.hpp"
 #include "db/handler_transaction.hpp"
 #include "notify/notifier.hpp"
-#include "preflight/config_checks.hpp"
+#include "publish/plain_push.hpp"
+#include "publish/push_checks.hpp"
 #include "publish/unique_push.hpp"
 #include "query/shard_map.hpp"
 
@@ -22,9 +23,6 @@
 namespace rowq::detail {
 
 namespace {
-
-// The longest delay of a push, 100 years, so that due times fit in databases and clocks.
-constexpr std::chrono::hours max_push_delay(24 * 36'525);
 
 // Returns the options of one job: its own, and those of the call that it does not set.
 PushOptions merged_options(PushOptions own, const PushOptions& common) {
@@ -79,7 +77,6 @@ struct PublisherCore::State {
     std::weak_ptr<notify::Notifier> notifier;
     TableSpec table;
     std::string queue;
-    bool row_mode;
     std::weak_ptr<Observer> observer;
     std::vector<std::weak_ptr<Middleware>> middleware = {};
     PushEffects::Source effects = {};
@@ -103,30 +100,8 @@ std::shared_ptr<db::Database> PublisherCore::State::open() const {
 Inserts::Settings PublisherCore::State::check(
     std::string_view to, const PushOptions& options, std::size_t jobs) const {
     process.check("publisher");
-    if (!table.has(Role::queue) && !to.empty())
-        reject("the table has no queue column: omit the queue name");
-    const auto require_column = [&](bool given, Role role) {
-        if (given && !table.has(role))
-            reject(fmt::format(
-                "the push options set {}, but the table's description has no such column",
-                to_string(role)));
-    };
-    require_column(options.delay || options.due_at, Role::due_at);
-    require_column(options.priority.has_value(), Role::priority);
-    require_column(options.headers && !table.has(Role::header_column), Role::headers);
-    require_column(options.partition_key.has_value(), Role::partition_key);
-    if (options.kind && !table.has(Role::kind))
-        reject(preflight::missing_kind_column(sql::dialect_for(open()->kind()), table));
-    if (options.partition_key && row_mode)
-        reject("in row mode, set the partition key in the row's member, not in the push options");
-    if (options.delay && options.due_at)
-        reject("the push options set both delay and due_at: use only one");
-    const auto due = options.due_at.value_or(Timestamp{});
-    if (options.delay.value_or(std::chrono::microseconds{0}) > max_push_delay ||
-        due < Timestamp{} || due - max_push_delay > clock->now())
-        reject("a job's due time must be between 1970 and 100 years from now");
     try {
-        return {std::string(to), options, {table, to, options, jobs}};
+        return checked_settings(sql::dialect_for(open()->kind()), table, to, options, jobs, *clock);
     } catch (const Error& error) {
         throw with_context(error);
     }
@@ -320,51 +295,21 @@ void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t co
 std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
     if (count == 0) return {};
     if (state_.shards && jobs_with_keys() < std::ssize(inserts_.settings)) choose_node();
-    // Encode the first chunk before the transaction begins. Usually it is the only one.
-    std::size_t next = 0, streamed = 0;
-    auto chunk = inserts_.chunk(next, count);
-    const bool single_chunk = next == count;
     std::vector<Id> ids;
-    std::vector<PushEffects::Job> inserted; // by the latest chunk
-    const auto read_ids = [&](const db::Results& results) {
-        inserted.clear();
-        for (std::size_t i = 0; i < chunk.rows.size(); ++i) {
-            for (auto& id : inserts_.ids(chunk.rows[i], results[i])) {
-                if (effects_) inserted.push_back({streamed, id});
-                if (sink)
-                    sink(streamed, id);
-                else
-                    ids.push_back(std::move(id));
-                ++streamed;
-            }
-        }
-    };
-    auto encoded_for = inserts_.buckets;
-    bool retry = false;
+    const IdSink collect = [&](std::size_t, const Id& id) { ids.push_back(id); };
+    PlainPush push(inserts_, count, effects_.get(), sink ? sink : collect);
     const auto work = [&](db::Transaction& transaction) {
         ids.clear();
-        streamed = 0;
-        if ((std::exchange(retry, true) && !single_chunk) ||
-            std::exchange(encoded_for, inserts_.buckets) != inserts_.buckets)
-            chunk = inserts_.chunk(next = 0, count);
-        while (next < count) {
-            read_ids(transaction.run(std::exchange(chunk.calls, {})));
-            if (effects_)
-                transaction.run(claim::effect_calls(effects_->effects_for(transaction, inserted)));
-            chunk = inserts_.chunk(next, count);
-        }
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
         // rows, and a sink may throw. If another node hangs, it must be known not to have committed.
         const bool at_once =
             !sink && !effects_ && !is_remote_ &&
             (inserts_.t.dialect.capabilities().insert_returning ? count == 1
                                                                 : state_.returns_ids.load());
-        read_ids(at_once ? transaction.finish(chunk.calls) : transaction.run(chunk.calls));
+        push.run(
+            transaction, at_once ? PlainPush::Commit::with_insert : PlainPush::Commit::after_ids);
         state_.returns_ids = true;
-        if (effects_)
-            return transaction.finish(
-                claim::effect_calls(effects_->effects_for(transaction, inserted)));
-        return at_once ? db::Results() : transaction.finish({});
+        return db::Results();
     };
     open_session();
     if (!state_.shards || !try_nodes(work)) transact(work, {.grows_pool = true});
@@ -451,26 +396,17 @@ PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
     : state_(new State{
           database_of(broker), clock_of(broker), notifier_of(broker), TableSpec(description),
-          std::string(queue), row_mode, observer_of(broker)}) {
+          std::string(queue), observer_of(broker)}) {
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
-    state_->effects = push_effects_of(broker, table);
+    state_->effects = push_effects_of(broker)(table);
     if (table.bucketed())
         state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
-    if (table.has(Role::queue) && queue.empty())
-        state_->reject("the table has a queue column: specify the queue to publish to");
-    if (!table.has(Role::queue) && !queue.empty())
-        state_->reject("the table has no queue column: omit the queue name");
-    if (row_mode && table.bucketed() && table.keyed())
-        state_->reject(
-            "row mode cannot publish partition keys to a table with buckets: describe a payload "
-            "column, and set the key in the push options");
-    if (!row_mode && !table.has(Role::payload))
-        state_->reject("the table's description has no payload column to publish into");
-    if (!row_mode && !table.find(Role::id)->generated && !table.id_format())
-        state_->reject(
-            "the publisher cannot supply an id: mark the id column as generated or as rowq::uuid, "
-            "or use row mode");
+    try {
+        check_destination(table, queue, row_mode);
+    } catch (const Error& error) {
+        throw state_->with_context(error);
+    }
 }
 PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
 PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {

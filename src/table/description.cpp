@@ -93,7 +93,8 @@ Value status_value(const std::optional<StatusCode>& code) {
 } // namespace
 
 TableSpec::TableSpec(const Description& description)
-    : name_(description.table.view()),
+    : declared_(std::make_shared<const Description>(description)),
+      name_(description.table.view()),
       id_format_(description.id_format),
       row_json_(description.row_json),
       condition_(description.filter.view()),

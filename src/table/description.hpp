@@ -133,6 +133,9 @@ class TableSpec {
 public:
     explicit TableSpec(const Description& description);
 
+    // What this object was made from, without any later change.
+    [[nodiscard]] const Description& as_declared() const noexcept { return *declared_; }
+
     // The name as the user wrote it, such as "schema.table".
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
     [[nodiscard]] TableSpec named(std::string name) const;    // a copy with a different name
@@ -366,6 +369,7 @@ public:
     }
 
 private:
+    std::shared_ptr<const Description> declared_;
     std::string name_;
     std::optional<IdFormat> id_format_;
     bool row_json_ = false;

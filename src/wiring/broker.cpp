@@ -87,8 +87,15 @@ std::weak_ptr<Observer> observer_of(Broker& broker) {
 const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
     return detail::Access::core(broker).middleware();
 }
-PushEffects::Source push_effects_of(Broker& broker, const TableSpec& table) {
-    return workflow::push_effects(broker, table);
+PushEffectsByTable push_effects_of(BrokerCore& core) {
+    return [database = std::weak_ptr(core.database()), clock = core.clock(),
+            notifier = std::weak_ptr(core.notifier())](const TableSpec& table) {
+        return workflow::push_effects(
+            std::make_shared<workflow::Store>(database, clock, notifier, table));
+    };
+}
+PushEffectsByTable push_effects_of(Broker& broker) {
+    return push_effects_of(owned_core(Access::core(broker)));
 }
 } // namespace detail
 

@@ -284,9 +284,8 @@ private:
 
 } // namespace
 
-PushEffects::Source push_effects(Broker& broker, const TableSpec& table) {
-    return [store = std::make_shared<Store>(broker, table)](
-               std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
+PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
+    return [store](std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
         return std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)
                    ? nullptr
                    : std::make_shared<WorkflowPush>(store, settings, read);

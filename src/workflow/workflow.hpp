@@ -3,6 +3,7 @@
 
 #include "broker/broker_core.hpp"
 #include "publish/inserts.hpp"
+#include "workflow/store.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -10,6 +11,6 @@ namespace rowq::detail::workflow {
 [[nodiscard]] std::unique_ptr<broker::Component> make_component(BrokerCore& core);
 
 // Writes the promises and waits of new jobs in the transaction that inserts them.
-[[nodiscard]] PushEffects::Source push_effects(Broker& broker, const TableSpec& table);
+[[nodiscard]] PushEffects::Source push_effects(const std::shared_ptr<Store>& store);
 
 } // namespace rowq::detail::workflow

@@ -24,6 +24,7 @@ protected:
         if (IsSkipped() || HasFatalFailure()) return;
         client.emplace(database().url(), options());
         migrate(*client, {.table = "jobs"});
+        effects = detail::push_effects_of(*client);
     }
     void TearDown() override { client.reset(); }
 
@@ -40,13 +41,15 @@ protected:
             std::to_string((runs * long_interval).count()));
     }
 
+    detail::PushEffectsByTable effects; // for run_once()
+
     // Does what a broker does for a due schedule. Returns false if that changed nothing.
     bool run_once(const AnyTable& table, const Clock& clock = Clock()) {
         const auto connection = detail::database_of(*client).lock();
         detail::cron::ScheduleStore store(*connection, table.name(), {});
         store.require();
         const detail::cron::ScheduledJobs inserter(
-            *connection, detail::TableSpec(detail::Access::description(table)), {});
+            *connection, detail::TableSpec(detail::Access::description(table)), effects, {});
         const auto jobs_of = [&](const Schedule&) -> const auto& { return inserter; };
         return detail::cron::run_if_due(store, jobs_of, "s", clock).by_this_call;
     }
@@ -375,6 +378,44 @@ TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
     EXPECT_EQ(
         session().rows("SELECT id, state, tries, tenant FROM tasks WHERE run_at >= made"),
         (Rows{{adopted.show_schedule("s").value().last_job.value(), "new", "1", "7"}}));
+}
+
+TEST_P(Schedules, convert_and_name_columns_like_a_push) {
+    session().run(
+        "CREATE TABLE tasks (id " + of("uuid", "text", "char(36)") +
+        " PRIMARY KEY, urgent boolean NOT NULL, body text)");
+    const Admin adopted(*client, table("tasks").id("id", uuid).payload("body"));
+    adopted.add_schedule({.name = "s", .every = long_interval});
+    const auto error = error_of([&] { static_cast<void>(adopted.run_schedule("s")); }).value();
+    EXPECT_NE(error.text().find("--column urgent="), std::string::npos) << error.what();
+
+    adopted.add_schedule({.name = "s", .every = long_interval, .columns = {{"urgent", "true"}}});
+    EXPECT_TRUE(adopted.run_schedule("s"));
+    EXPECT_EQ(session().one("SELECT count(*) FROM tasks WHERE urgent"), "1");
+}
+
+TEST_P(Schedules, write_the_effects_of_a_push_in_their_transaction) {
+    std::vector<Id> parents{Id(std::int64_t{404})};
+    effects = [&, real = effects](const detail::TableSpec& described) {
+        return [&, source = real(described)](auto& settings, const auto& read) {
+            for (auto& one : settings) {
+                one.options.keep_result = 1h;
+                one.options.after = parents;
+                one.options.run_anyway = !parents.empty();
+            }
+            return source(settings, read);
+        };
+    };
+    auto schedule = rare();
+    schedule.missed = MissedRuns::all;
+    admin().add_schedule(schedule);
+    make_due(3);
+    EXPECT_EQ(error_of([&] { run_once(jobs()); }).value().code(), ErrorCode::not_found);
+    EXPECT_EQ(count("queue = 'q'"), 0);
+
+    parents.clear();
+    EXPECT_TRUE(run_once(jobs()));
+    EXPECT_EQ(session().one("SELECT count(*) FROM rowq_promises"), "3");
 }
 
 TEST_P(Schedules, are_optional_and_not_run_by_a_draining_broker) {

@@ -4,7 +4,7 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/detail/batch_handler.hpp>
-#include <rowq/detail/job_options.hpp>
+#include <rowq/job_options.hpp>
 
 #include <chrono>
 #include <functional>
@@ -21,29 +21,11 @@ namespace rowq {
 ///
 /// @par Thread safety
 /// Not thread safe. Use it before Broker::subscribe(), which copies the options.
-class Kind {
+class Kind : public JobOptionSetters<Kind> {
 public:
     /// Also handles jobs of the kind `name`, such as those from before a rename. May be repeated.
     Kind& alias(std::string_view name) {
         options_->names.emplace_back(name);
-        return *this;
-    }
-    /// See Subscription::max_attempts().
-    Kind& max_attempts(int n) {
-        options_->max_attempts = n;
-        return *this;
-    }
-    /// See Subscription::backoff().
-    Kind& backoff(std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
-        options_->backoff = {first_delay, max_delay};
-        return *this;
-    }
-    /// See Subscription::timeout().
-    Kind& timeout(
-        std::chrono::milliseconds limit,
-        std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
-        options_->timeout = limit;
-        options_->stuck_after = stuck_after;
         return *this;
     }
     /// Adds middleware around this kind's handler, inside that of BrokerOptions::middleware(). Only
@@ -56,6 +38,7 @@ public:
 
 private:
     friend class Kinds;
+    friend struct detail::Access;
 
     Kind() = default;
 

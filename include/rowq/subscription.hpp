@@ -3,7 +3,7 @@
 
 #include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
-#include <rowq/detail/job_options.hpp>
+#include <rowq/job_options.hpp>
 #include <rowq/ordering.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/worker_pool.hpp>
@@ -64,7 +64,7 @@ struct SubscriptionOptions : JobOptions {
 ///
 /// @par Thread safety
 /// Not thread safe. Use only before Broker::start().
-class Subscription {
+class Subscription : public JobOptionSetters<Subscription> {
 public:
     /// Sets how many handlers run concurrently. Each worker has its own thread, which starts on
     /// demand and exits after at most one idle second. One worker may stay to poll.
@@ -162,38 +162,6 @@ public:
         return *this;
     }
 
-    /// Limits the time from the start of a handler until the job's outcome. Default: no limit.
-    ///
-    /// At the limit, the job's stop token fires and the observer gets `timed_out`. If the handler
-    /// then throws or returns retry(), the attempt fails with a timeout error and on_failure()
-    /// applies. Any other outcome stands.
-    ///
-    /// A thread cannot be killed, so a handler that ignores the token keeps its worker and its
-    /// claim. It is reported as `stuck`, also by Broker::health() and Admin::workers().
-    ///
-    /// @param limit 1 ms to 1 year.
-    /// @param stuck_after The time from the timeout until the report: 0 to 1 year. Default: 10 s.
-    Subscription& timeout(
-        std::chrono::milliseconds limit,
-        std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
-        options_->timeout = limit;
-        options_->stuck_after = stuck_after;
-        return *this;
-    }
-
-    /// Dead-letters a job instead of retrying it after attempt `n`. Requires dead_letter(), or a
-    /// table with a `failed_at` column or a dead status.
-    ///
-    /// Without an `attempt` column, each subscription counts attempts in memory: the count restarts
-    /// with the process and does not include crashes.
-    ///
-    /// @param n At least 1, or unlimited_attempts. Default: 25 if jobs can die and the table has
-    ///   `attempt` and `due_at` columns, which gives up after 4 to 9 days. Otherwise unlimited.
-    Subscription& max_attempts(int n) {
-        options_->max_attempts = n;
-        return *this;
-    }
-
     /// Moves dead jobs elsewhere instead of marking them in place.
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription& dead_letter(std::string_view destination) {
@@ -224,17 +192,6 @@ public:
     /// @param interval At least 1 ms. Default: 1 s.
     Subscription& poll_interval(std::chrono::milliseconds interval) {
         options_->poll_interval = interval;
-        return *this;
-    }
-
-    /// Sets the exponential backoff of the default failure policy. The delay doubles with each
-    /// attempt, and jitter shortens it by up to 50%.
-    /// @param first_delay The delay after attempt 1. Default: 1 s.
-    /// @param max_delay The maximum delay. Default: 1 day where max_attempts() defaults to 25,
-    ///   and otherwise 5 min.
-    Subscription& backoff(
-        std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
-        options_->backoff = {first_delay, max_delay};
         return *this;
     }
 

@@ -4,7 +4,7 @@
 #include <rowq/codec.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/detail/columns.hpp>
-#include <rowq/detail/job_options.hpp>
+#include <rowq/job_options.hpp>
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
 

@@ -250,7 +250,8 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
         apply_max_in_flight(config);
     }
     connections_ = 0;
-    add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
+    add_connections(
+        needed_connections(subscriptions_, sql::capabilities_of(database_->kind()).single_writer));
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     for (auto& config : subscriptions_) {
@@ -264,7 +265,7 @@ void BrokerCore::check() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     static_cast<void>(open_all(pools));
-    schedules_.check(*database_);
+    schedules_.check(*database_, push_effects_of(*this));
 }
 
 void BrokerCore::start() {
@@ -309,7 +310,7 @@ void BrokerCore::add_connections(std::size_t count) {
 // The pool grows by the connections that services can occupy, so that blocked services take none
 // from each other, or from settlements and lease renewals.
 void BrokerCore::add_service_connections(std::size_t count) {
-    if (database_->pool() != nullptr) add_connections(count);
+    if (!sql::capabilities_of(database_->kind()).single_writer) add_connections(count);
 }
 
 bool BrokerCore::has_control_tables(std::string_view table) const {
@@ -327,7 +328,8 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
     }
     if (!key_upkeep_.empty()) grow_pool(1);
     schedules_.open(
-        runtime_, *database_, *notifier_, options_, subscriptions_, [this](std::string_view table) {
+        runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_,
+        [this](std::string_view table) {
             const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
             return agent == agents_.end() || agent->has_control_tables();
         });

@@ -115,7 +115,7 @@ std::vector<Id> Inserts::ids(const std::vector<Value>& rows, const db::Result& r
     std::vector<Id> found;
     for (const auto& supplied : rows) {
         std::optional<Id> id;
-        if (t.dialect.returns_rows()) {
+        if (t.dialect.capabilities().insert_returning) {
             if (found.size() < result.rows())
                 id = query::decode_id(id_format, result.at(found.size(), 0));
         } else if (!std::holds_alternative<Null>(supplied)) {
@@ -124,6 +124,10 @@ std::vector<Id> Inserts::ids(const std::vector<Value>& rows, const db::Result& r
             const std::uint64_t number = read_unsigned(result.at(0, 0)) + found.size() * step;
             id = std::in_range<std::int64_t>(number) ? Id(static_cast<std::int64_t>(number))
                                                      : Id(std::to_string(number));
+        }
+        if (!id && !needs_ids) { // a trigger may have diverted the row to another table
+            if (std::holds_alternative<Null>(supplied)) continue;
+            id = query::decode_id(id_format, supplied);
         }
         if (!id)
             throw Error(

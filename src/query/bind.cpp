@@ -218,7 +218,7 @@ std::optional<Id> canonical_id(const sql::TableSql& t, const Id& id) {
         const bool overflows =
             (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
             (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
-        if (overflows && &t.dialect == &sql::postgres_dialect()) return std::nullopt;
+        if (overflows && t.dialect.capabilities().checks_parameter_range) return std::nullopt;
         return *number;
     }
     if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)
@@ -300,7 +300,7 @@ std::shared_ptr<const Failure> failure_record(
     const FailedAttempt& failed) {
     constexpr std::size_t max_message_bytes = 2'000;
     constexpr std::size_t max_name_bytes = 255;
-    const auto [attempt, time, message, left_queue, state] = failed;
+    const auto [attempt, time, message, left_queue, undecodable, state] = failed;
     const auto reserved = lifecycle::reserved_error(state);
     const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
         return printable(shortened_error(text, max_bytes), limits.character_bytes);
@@ -322,6 +322,7 @@ std::shared_ptr<const Failure> failure_record(
         {"message", error_within(max_message_bytes)}};
     if (attempt > 0) entry["attempt"] = attempt;
     if (!left_queue.empty()) entry["queue"] = fitted(left_queue, max_name_bytes);
+    if (undecodable) entry["code"] = "undecodable";
     failure->entry = entry.dump();
     return failure;
 }

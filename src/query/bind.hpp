@@ -161,6 +161,7 @@ struct FailedAttempt {
     Timestamp time;
     std::string_view message = {};
     std::string_view left_queue = {}; // the queue that the job leaves for a dead-letter queue
+    bool undecodable = false;
     // The state in which the job ends. If that has a reserved error, it replaces `message`.
     lifecycle::State state = lifecycle::State::dead;
 };

@@ -213,7 +213,9 @@ private:
         std::erase_if(scopes, [&](const std::string& one) {
             return known.contains(one) && known.at(one).state == ResultState::pending;
         });
-        if (!sql_.table().dialect.returns_rows()) read(WorkflowSql::Lock::shared);
+        if (const auto can = sql_.table().dialect.capabilities();
+            !can.key_share_locks && !can.single_writer)
+            read(WorkflowSql::Lock::shared);
         return known;
     }
 
@@ -284,9 +286,8 @@ private:
 
 } // namespace
 
-PushEffects::Source push_effects(Broker& broker, const TableSpec& table) {
-    return [store = std::make_shared<Store>(broker, table)](
-               std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
+PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
+    return [store](std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
         return std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)
                    ? nullptr
                    : std::make_shared<WorkflowPush>(store, settings, read);

@@ -114,11 +114,26 @@ class Postgres final : public Dialect {
 
 public:
     std::string_view name() const noexcept override { return "PostgreSQL"; }
+    Capabilities capabilities() const noexcept override {
+        return {
+            .insert_returning = true,
+            .on_conflict = true,
+            .default_values = true,
+            .key_share_locks = true,
+            .has_own_clock = true,
+            .checks_parameter_range = true};
+    }
+    std::string_view random_integer() const noexcept override { return "floor(random() * 1e15)"; }
     Syntax syntax() const noexcept override {
         return {.nested_comments = true, .dollar_quotes = true, .escape_strings = true};
     }
     IndexFeatures index_features() const noexcept override {
-        return {.partial = true, .prefers_primary_key = true, .nulls_last = true};
+        return {
+            .partial = true,
+            .prefers_primary_key = true,
+            .nulls_last = true,
+            .may_filter_keys = true,
+            .recursive_skip_scan = true};
     }
     Version min_server_version() const noexcept override { return {12, 0}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {
@@ -254,10 +269,7 @@ public:
     bool checks_ids() const noexcept override { return true; }
     std::vector<std::string> schema_warnings(
         const TableSpec& table, const Catalog& catalog) const override {
-        auto warnings = Dialect::schema_warnings(table, catalog);
-        for (auto& warning : postgres_partition_warnings({*this, table, catalog}))
-            warnings.push_back(std::move(warning));
-        return warnings;
+        return postgres_partition_warnings({*this, table, catalog});
     }
     std::string list_of(std::span<const Id> ids) const override {
         std::string list = "{";

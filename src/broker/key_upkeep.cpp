@@ -113,14 +113,28 @@ private:
                 locks.push_back(query::bind(lock_old, {.id = id_at(i, 2), .key = rows.at(i, 1)}));
             }
             const auto locked = transaction.run(locks);
-            std::vector<Id> replaced;
+            std::vector<Id> candidates;
+            std::map<Id, lifecycle::Event> events;
             for (std::size_t i = 0; i < rows.rows(); ++i) {
-                if (locked[2 * i].rows() > 0 && locked[2 * i + 1].rows() > 0)
-                    replaced.push_back(id_at(i, 2));
+                const auto &next = locked[2 * i], &old = locked[2 * i + 1];
+                if (next.rows() == 0 || old.rows() == 0) continue;
+                events[candidates.emplace_back(id_at(i, 2))] = lifecycle::replacement_of(
+                    lifecycle::Marker::in(old.at(0, 0)),
+                    lifecycle::Marker::in(next.at(0, 0)).group);
             }
-            for (const Id& id : guard.unclaimed(transaction, replaced, queue_.clock.now()))
+            const auto now = queue_.clock.now();
+            std::map<lifecycle::Event, std::vector<Id>> replaced;
+            for (const Id& id : guard.unclaimed(transaction, candidates, now)) {
+                replaced[events.at(id)].push_back(id);
                 deletions.push_back(query::bind(sql_.remove, {.id = id}));
-            return transaction.finish(deletions);
+            }
+            claim::Effects effects;
+            for (const auto& [event, ids] : replaced)
+                std::ranges::move(
+                    control::effects_on(
+                        consumer_.config().effects, transaction, {t}, event, ids, now),
+                    std::back_inserter(effects));
+            return transaction.finish(claim::effect_calls(effects, std::move(deletions)));
         };
         queue_.database.transact(work, limits_);
     }

@@ -65,4 +65,9 @@ struct Marker {
     [[nodiscard]] static Marker in(const Value& headers);
 };
 
+// The event by which a job is replaced with one of the job group `new_group`, which may be empty.
+[[nodiscard]] inline Event replacement_of(const Marker& job, std::string_view new_group) {
+    return !new_group.empty() && job.group == new_group ? Event::replace_member : Event::replace;
+}
+
 } // namespace rowq::detail::lifecycle

@@ -38,6 +38,7 @@ PushOptions merged_options(PushOptions own, const PushOptions& common) {
     if (own.after.empty()) own.after = common.after;
     if (!own.after_group) own.after_group = common.after_group;
     if (!own.group) own.group = common.group;
+    if (!own.expires) own.expires = common.expires;
     own.run_anyway |= common.run_anyway;
     own.columns.insert(common.columns.begin(), common.columns.end());
     if (!common.headers) return own;
@@ -80,6 +81,7 @@ struct PublisherCore::State {
     std::weak_ptr<Observer> observer;
     std::vector<std::weak_ptr<Middleware>> middleware = {};
     PushEffects::Source effects = {};
+    control::TransitionEffects transition_effects = {};
     std::mutex unique_mutex = {};
     std::optional<UniqueTable> unique = {}; // set once, by the first unique push
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
@@ -354,8 +356,10 @@ std::vector<PushResult> PublisherCore::Push::unique(
             transact(work, {.lock = std::chrono::milliseconds(250), .grows_pool = true});
         },
         handler_ != nullptr || session_,
-        handler_ != nullptr || (session_ && session_->in_transaction()), to_.session.has_value(),
-        effects_.get()};
+        handler_ != nullptr || (session_ && session_->in_transaction()),
+        to_.session.has_value(),
+        effects_.get(),
+        state_.transition_effects};
     auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys, options);
     std::map<PushOutcome, std::size_t> counts;
     for (const auto& result : results) ++counts[result.outcome];
@@ -400,6 +404,7 @@ PublisherCore::PublisherCore(
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker)(table);
+    state_->transition_effects = control::transition_effects_of(broker, table);
     if (table.bucketed())
         state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     try {
@@ -464,9 +469,10 @@ void PublisherCore::wake() const {
 }
 
 InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
-    if (options.keep_result || options.group || options.after_group || !options.after.empty())
+    if (options.keep_result || options.group || options.after_group || !options.after.empty() ||
+        options.expires)
         state_->reject(
-            "one statement cannot push a job with a result, parents or a group: push it through a ClientSession");
+            "one statement cannot push a job with a result, parents, a group or a deadline: push it through a ClientSession");
     const auto shape = state_->check(state_->queue, options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{

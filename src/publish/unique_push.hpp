@@ -1,6 +1,7 @@
 // Applies a conflict policy to the jobs of one push. See sql/unique_keys.hpp for the slots.
 #pragma once
 
+#include "control/transitions.hpp"
 #include "publish/inserts.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -21,7 +22,8 @@ struct UniqueTable {
     sql::UniqueWindowSql windows;
     sql::Catalog catalog;
     sql::Statement
-        find_one; // sql::select_existing_jobs() for one key, which is its first parameter
+        find_one;     // sql::select_existing_jobs() for one key, which is its first parameter
+    bool reads_steps; // the user may read rowq_promises
     std::unique_ptr<std::atomic<bool>> had_duplicates =
         std::make_unique<std::atomic<bool>>(); // in the last batch
 };
@@ -35,6 +37,7 @@ struct PushTransaction {
     bool stays_open = false;      // the caller commits after the push
     bool survives_errors = false; // a failed run() leaves the transaction as it was
     PushEffects* effects = nullptr;
+    const control::TransitionEffects& transition_effects; // for the jobs that it replaces
 };
 
 [[nodiscard]] std::vector<PushResult> push_with_keys(

@@ -113,7 +113,8 @@ struct Capabilities {
     bool key_share_locks = false; // FOR KEY SHARE keeps a row from being deleted, but not updated
     // Rows that an insert's subquery reads cannot change before the commit, even without FOR SHARE.
     bool inserts_lock_their_reads = false;
-    bool has_own_clock = false; // its time may differ from this host's
+    bool reads_may_lock = false; // at SERIALIZABLE, a plain SELECT waits for row locks
+    bool has_own_clock = false;  // its time may differ from this host's
 
     // Any column can hold a value of any type. Integers have 64 bits, and a JSON column returns a
     // document such as 7 as a number.

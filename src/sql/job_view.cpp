@@ -78,12 +78,10 @@ std::vector<JobState> substates_of(const JobView& view, JobState base) {
     return {};
 }
 
-// MySQL's timestamp and 32-bit integers end in 2038 or 2106. SQLite's integers have 64 bits.
 bool can_park(const TableSql& t) {
     const auto* column = t.find(Role::due_at);
-    if (column == nullptr || &t.dialect == &sqlite_dialect()) return column != nullptr;
-    if (is_integer(*column)) return column->type.starts_with("bigint");
-    return &t.dialect == &postgres_dialect() || !column->type.starts_with("timestamp");
+    return column != nullptr &&
+           t.dialect.can_store(*column, t.table.time(Role::due_at), lifecycle::last_wait_mark);
 }
 
 Sql due_time_value(const TableSql& t, Timestamp time) {

@@ -1,6 +1,8 @@
 #include "sql/unique_keys.hpp"
 
 #include "sql/column_types.hpp"
+#include "sql/state_changes.hpp"
+#include "sql/workflow.hpp"
 
 #include <fmt/format.h>
 
@@ -205,10 +207,11 @@ Sql last_slot(const TableSql& t) {
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
 Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
-    bool only_deferred, bool in_old_snapshot) {
+    KeyLookup lookup) {
     // An old snapshot may show a deleted job beside the transaction's own in the same slot. InnoDB
     // would end an exact lookup at the first, so it gets a range that holds only this key.
-    const bool as_ranges = in_old_snapshot && t.dialect.index_features().stops_at_first_match;
+    const bool as_ranges =
+        lookup.in_old_snapshot && t.dialect.index_features().stops_at_first_match;
     const auto key = t.column(Role::unique_key);
     std::vector<Sql> list;
     for (std::size_t i = 0; i < std::bit_ceil(keys.size()); ++i) {
@@ -222,10 +225,10 @@ Statement select_existing_jobs(
         " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
     const auto select = [&](const Sql& matches) {
         return "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) +
-               ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending FROM " +
-               t.hinted(find_unique_index(t)) +
+               ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending, " +
+               marked_headers(t) + " AS rowq_headers FROM " + t.hinted(find_unique_index(t)) +
                where_in_slots(
-                   t, only_deferred ? 1 : 0, 2,
+                   t, lookup.only_deferred ? 1 : 0, 2,
                    conjunction({matches, in_key_queue(t, Parameter::queue)}));
     };
     if (as_ranges) return t.statement(select("(" + separated(list, " OR ") + ")"));
@@ -244,8 +247,26 @@ Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked) {
          t.equals(Role::unique_key, Parameter::key), is_unleased(t)});
     const auto lock = RowChange::keeps_keys;
     return t.statement(
-        "SELECT 1 FROM " + t.name + where_job(t, unchanged) +
+        "SELECT " + marked_headers(t) + " FROM " + t.name + where_job(t, unchanged) +
         (skips_locked ? t.lock_or_skip(lock) : std::string(t.dialect.row_lock(lock))));
+}
+
+// A retry that was settled has an attempt left, and usually a delay. A crash leaves its job due.
+Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids) {
+    const bool counts_crashes = t.has(Role::attempt) && !t.uses(ClaimStrategy::row_lock);
+    const Sql may_have_crashed =
+        counts_crashes ? conjunction({t.attempt_number() + " > 1", in_state(t, RowState::due)})
+                       : "false";
+    return t.statement(
+        "SELECT " + t.id + " FROM " + t.name +
+        where({id_among(t, ids), "(" + may_have_crashed + ") IS TRUE"}));
+}
+
+Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
+    return t.statement(
+        "SELECT 1 FROM " + control.qualified(promises_table) +
+        " WHERE scope = " + Sql::value(scope::of(scope::steps, rowq::to_string(job))) +
+        " AND (table_name = " + control.job_table_key() + ") IS TRUE LIMIT 1");
 }
 
 Statement select_awaited_job(const TableSql& t) {
@@ -264,7 +285,7 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
       replacing(select_deferred(
           t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
           slot_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
-      remove(t.statement("DELETE FROM " + t.name + where_job(t))),
+      remove(t.statement(change_to(t, lifecycle::State::deleted) + where_job(t))),
       try_lock(t.statement(
           "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
       set_aside(set_slot(t, own_slot(t), where_job(t, slot_of(t) + " > 0"))),

@@ -42,13 +42,24 @@ inline constexpr std::string_view generated_queue_column = "unique_queue"; // se
 // The slot in which a new job conflicts with the last job of its key, which is a Parameter::data.
 [[nodiscard]] Sql last_slot(const TableSql& t);
 
+struct KeyLookup {
+    bool only_deferred = false;   // leaves out slot 0
+    bool in_old_snapshot = false; // the transaction may have begun long ago
+};
 // Selects the jobs in slots 0 to 2 of `keys` in Parameter::queue: the id, key and slot, whether the
-// job is leased, and whether it has ended or is being cancelled.
+// job is leased, whether it has ended or is being cancelled, and marked_headers().
 [[nodiscard]] Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
-    bool only_deferred = false, bool in_old_snapshot = false);
-// Locks and selects the job Parameter::id if it is unleased and still has Parameter::key and `slot`.
+    KeyLookup lookup = {});
+// Locks the job Parameter::id and selects its marked_headers(), if it is unleased and still has
+// Parameter::key and `slot`.
 [[nodiscard]] Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked);
+// Selects those of the jobs whose latest attempt may have crashed. If it was their last, they die at
+// their next claim.
+[[nodiscard]] Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids);
+// Selects a row if the job has stored a step, or its start.
+[[nodiscard]] Statement select_any_step(
+    const TableSql& t, const ControlSql& control, const Id& job);
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
 // No row if the job is not deferred.
 [[nodiscard]] Statement select_awaited_job(const TableSql& t);

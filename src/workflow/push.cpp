@@ -192,7 +192,7 @@ private:
         if (store_->read(in, sql_.sample_members(group, std::array{ResultState::pending}, 1))
                 .rows() > 0)
             return true;
-        Reader reader(*store_, store_->database()->pool() != nullptr ? nullptr : &in);
+        Reader reader(*store_, sql_.table().dialect.capabilities().single_writer ? &in : nullptr);
         const auto member = reader.find_blocking_member(group);
         return member && member->state == ResultState::pending;
     }

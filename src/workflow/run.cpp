@@ -300,7 +300,8 @@ std::string Run::execute(const StepName& step, const std::function<std::string(T
 
     const auto& sql = store_.statements();
     const auto own = promise_for(step, value);
-    const bool has_snapshot = database->pool() != nullptr && isolation > Isolation::read_committed;
+    const bool has_snapshot =
+        !sql.table().dialect.capabilities().single_writer && isolation > Isolation::read_committed;
     Effects last{Store::insert(sql.add_promises, own)};
     if (!has_snapshot) last.push_back(store_.bound(sql.select_jobs({&id_, 1})));
     const auto results = open->session().run(claim::effect_calls(last));

@@ -45,6 +45,7 @@ public:
     Capabilities capabilities() const noexcept override {
         return {
             .inserts_lock_their_reads = true,
+            .reads_may_lock = true,
             .has_own_clock = true,
             .folds_text = true,
             .compares_enums_as_text = true,

@@ -55,6 +55,7 @@ nav:
           - docs/enqueue-jobs/other-languages.md
           - Schedule recurring jobs: docs/enqueue-jobs/schedules.md
           - Deduplicate jobs: docs/enqueue-jobs/unique-jobs.md
+          - docs/enqueue-jobs/expiry.md
       - Handle jobs:
           - Route kinds of jobs: docs/handle-jobs/kinds.md
           - Set timeouts and add middleware: docs/handle-jobs/handlers.md
@@ -87,6 +88,7 @@ nav:
   - Concepts:
       - Delivery:
           - docs/guarantees.md
+          - docs/delivery/life-cycle.md
           - docs/delivery/outcomes.md
           - docs/delivery/order.md
           - docs/delivery/stopping.md

@@ -274,6 +274,7 @@ json AdminJson::of(const ScheduleInfo& info) {
     if (!schedule.cron.empty()) object["time_zone"] = schedule.time_zone;
     if (schedule.every) object["every_seconds"] = in_seconds(*schedule.every);
     if (schedule.missed == MissedRuns::all) object["max_missed"] = schedule.max_missed;
+    if (schedule.expires) object["expires_seconds"] = in_seconds(*schedule.expires);
     if (schedule.priority) object["priority"] = *schedule.priority;
     if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;
     if (!schedule.headers.empty()) object["headers"] = schedule.headers;

@@ -57,6 +57,10 @@ int CommandOutput::print() const {
     return status;
 }
 
+bool was_omitted(const JobResult& result) {
+    return result.state == ResultState::done && !result.error.empty();
+}
+
 CommandOutput result_output(std::span<const JobResult> results, ResultFormat format) {
     CommandOutput output;
     for (const auto& result : results) {
@@ -65,10 +69,10 @@ CommandOutput result_output(std::span<const JobResult> results, ResultFormat for
         output.out += text;
         if (format == ResultFormat::lines && results.size() > 1 && !text.ends_with('\n'))
             output.out += '\n';
-        if (result.state == ResultState::done) continue;
+        if (result.state == ResultState::done && !was_omitted(result)) continue;
         if (format != ResultFormat::json) output.err += why_not_done(result) + '\n';
         if (output.status == job_done || output.status == job_pending)
-            output.status = exit_status_of(result.state);
+            output.status = was_omitted(result) ? job_dead : exit_status_of(result.state);
     }
     return output;
 }

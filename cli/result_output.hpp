@@ -49,4 +49,7 @@ enum class ResultFormat : std::uint8_t {
 // Returns `"parents":[..]`. Throws like Workflow::parents().
 [[nodiscard]] std::string parents_json_member(const Delivery& delivery);
 
+// Whether the job is done, but its value could not be kept.
+[[nodiscard]] bool was_omitted(const JobResult& result);
+
 } // namespace rowq::cli

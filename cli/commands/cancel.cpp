@@ -126,7 +126,7 @@ void add_delete(CLI::App& app, const GlobalOptions& globals) {
     add_cancel_options(
         *remove, globals, true,
         {"due", "deferred", "scheduled", "retrying", "waiting", "done", "dead", "cancelled",
-         "other"});
+         "expired", "other"});
 }
 
 } // namespace rowq::cli

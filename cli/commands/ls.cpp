@@ -110,7 +110,7 @@ void add_ls(CLI::App& app, const GlobalOptions& globals) {
         "Example:\n  rowq ls --state retrying --limit 50\n  rowq ls --state dead --search timeout");
     command->jobs.add_filters(
         *ls, {"due", "deferred", "scheduled", "retrying", "waiting", "running", "done", "dead",
-              "cancelled", "other"});
+              "cancelled", "expired", "other"});
     command->jobs.add_dead_letter(*ls)->excludes("--queue");
     ls->add_option("--limit", command->limit, "Maximum number of jobs. Default: 20")
         ->check(CLI::Range(1, 1'000'000'000));

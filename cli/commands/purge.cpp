@@ -30,7 +30,7 @@ void run(const GlobalOptions& globals, const PurgeCommand& command) {
 void add_purge(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<PurgeCommand>();
     auto* purge = app.add_subcommand(
-        "purge", "Delete old done jobs or, with --state, dead or cancelled ones");
+        "purge", "Delete old done jobs or, with --state, dead, cancelled or expired ones");
     purge->footer(
         "Example:\n  rowq purge --older-than 168h\n  rowq purge --state dead --older-than 720h");
     purge
@@ -38,7 +38,7 @@ void add_purge(CLI::App& app, const GlobalOptions& globals) {
             "--older-than", command->older_than,
             "Minimum time since completion, by the database's clock: 500ms, 30s, 5m, 2h")
         ->required();
-    command->jobs.add_filters(*purge, {"done", "dead", "cancelled"});
+    command->jobs.add_filters(*purge, {"done", "dead", "cancelled", "expired"});
     command->jobs.add_dead_letter(*purge);
     command->bulk.add_options(*purge);
     purge->callback([&globals, command] { run(globals, *command); });

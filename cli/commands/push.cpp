@@ -337,6 +337,12 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_option("--delay", command->delay, "Time until the job is due: 500ms, 30s, 5m, 2h");
     push->add_option("--at", command->at, "When the job is due, such as 2030-01-31T09:00+01:00")
         ->excludes("--delay");
+    push->add_option_function<std::string>(
+        "--expires",
+        [command](const std::string& text) {
+            command->workflow.expires = parse_duration("--expires", text);
+        },
+        "The job expires unless it starts within this time from now: 10m");
     push->add_option(
             "--header", command->headers,
             "NAME=VALUE, may be repeated; workers get them as JSON in ROWQ_HEADERS")
@@ -366,7 +372,9 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_option(
         "--unique-window", command->unique_window,
         "Keep the key taken for this long, even after its job has finished");
-    group_options(*push, "Timing and order", {"--delay", "--at", "--priority", "--partition-key"});
+    group_options(
+        *push, "Timing and order",
+        {"--delay", "--at", "--expires", "--priority", "--partition-key"});
     group_options(*push, "Other columns", {"--header", "--column", "--null-payload"});
     group_options(
         *push, "Unique jobs", {"--unique", "--unique-lines", "--on-conflict", "--unique-window"});

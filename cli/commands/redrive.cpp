@@ -52,12 +52,14 @@ void report_skipped_jobs(
                              left));
     }
     if (filter.state || !table.records_errors) return;
-    filter.state = JobState::cancelled;
-    if (const auto cancelled = admin.redrive(filter, {.dry_run = true}, to); cancelled > 0)
-        print_note(
-            globals, fmt::format(
-                         "skipped {} cancelled job{}; to revive those, pass --state cancelled",
-                         cancelled, cancelled == 1 ? "" : "s"));
+    for (const JobState state : {JobState::cancelled, JobState::expired}) {
+        filter.state = state;
+        if (const auto skipped = admin.redrive(filter, {.dry_run = true}, to); skipped > 0)
+            print_note(
+                globals, fmt::format(
+                             "skipped {0} {1} job{2}; to revive those, pass --state {1}", skipped,
+                             to_string(state), skipped == 1 ? "" : "s"));
+    }
 }
 
 void run(const GlobalOptions& globals, const RedriveCommand& command) {
@@ -92,7 +94,7 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
         "redrive", "Make dead jobs due now, at attempt 1; they keep their failure history");
     redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
                     "  rowq redrive --dead-letter failed --to default");
-    command->jobs.add_filters(*redrive, {"dead", "cancelled"});
+    command->jobs.add_filters(*redrive, {"dead", "cancelled", "expired"});
     command->jobs.add_dead_letter(*redrive)->excludes("--queue");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");

@@ -78,8 +78,8 @@ void add_result(CLI::App& app, const GlobalOptions& globals) {
     const auto ids = std::make_shared<std::vector<std::string>>();
     auto* result = app.add_subcommand("result", "Print the results of jobs, or wait for them");
     result->footer(
-        "rowq exits with 0 (done), 65 (dead), 75 (not ended), 4 (no result is kept), 6 (cancelled or\n"
-        "deleted) or 7 (dropped). Of several jobs, the first that has failed decides.\n"
+        "rowq exits with 0 (done), 65 (dead), 75 (not ended), 4 (no result is kept), 6 (cancelled,\n"
+        "expired or deleted) or 7 (dropped). Of several jobs, the first that has failed decides.\n"
         "Example:\n  rowq result 17 18 --wait --timeout 30s");
     result->add_option("ID", *ids, "Jobs that were pushed with --result or --group")->required();
     options->add_to(*result, "Wait until all the jobs have ended. Implied by --timeout");

@@ -40,6 +40,7 @@ std::string retry_obstacle(
             command("explain"));
     case JobState::dead:
     case JobState::cancelled:
+    case JobState::expired:
         return fmt::format(
             "job {} is {}; use \"{}\"", name, to_string(found->job.state), command("redrive"));
     case JobState::other: return fmt::format("job {} has a status that rowq does not know", name);

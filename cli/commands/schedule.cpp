@@ -227,6 +227,12 @@ void add_scheduled_job_options(CLI::App& app, ScheduleCommand& command) {
         ->allow_extra_args(false);
     app.add_option("--partition-key", schedule.partition_key, "Each job's partition key");
     app.add_option_function<std::string>(
+        "--expires",
+        [&schedule](const std::string& text) {
+            schedule.expires = parse_duration("--expires", text);
+        },
+        "A job expires unless it starts within this time after its scheduled time: 10m");
+    app.add_option_function<std::string>(
            "--missed",
            [&schedule](const std::string& name) {
                schedule.missed = parse_missed_runs(name).value_or(schedule.missed);
@@ -244,7 +250,8 @@ void add_scheduled_job_options(CLI::App& app, ScheduleCommand& command) {
         ->check(CLI::IsMember({"allow", "skip"}));
     group_options(
         app, "Each job",
-        {"--queue", "--kind", "--priority", "--header", "--column", "--partition-key"});
+        {"--queue", "--kind", "--priority", "--header", "--column", "--partition-key",
+         "--expires"});
     group_options(app, "Missed and overlapping runs", {"--missed", "--max-missed", "--overlap"});
 }
 

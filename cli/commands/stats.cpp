@@ -62,7 +62,7 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
     std::vector states(counted_states.begin(), counted_states.end());
     std::erase_if(states, [&](JobState state) {
         return (state == JobState::deferred || state == JobState::waiting ||
-                state == JobState::cancelled) &&
+                state == JobState::cancelled || state == JobState::expired) &&
                std::ranges::all_of(stats.queues, [&](const QueueStats& queue) {
                    return queue.count(state) == Count();
                });

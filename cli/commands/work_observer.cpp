@@ -15,7 +15,7 @@ bool concerns_a_delivery(Event::Kind kind) {
            kind == Event::Kind::lost || kind == Event::Kind::failed ||
            kind == Event::Kind::undecodable || kind == Event::Kind::released ||
            kind == Event::Kind::cancelled || kind == Event::Kind::timed_out ||
-           kind == Event::Kind::stuck;
+           kind == Event::Kind::stuck || kind == Event::Kind::expired;
 }
 
 } // namespace

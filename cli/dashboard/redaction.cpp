@@ -76,7 +76,7 @@ bool has_only(std::string_view text, std::string_view punctuation) {
 
 // Keeps only the exception's type, or how the command or request ended.
 std::string redacted_error(const std::string& error) {
-    if (error == cancelled_message) return error;
+    if (is_reserved_error(error)) return error;
     const auto summary = error_summary(error);
     const auto start = summary.substr(0, summary.find(": "));
     bool is_safe = start == "panic" || (has_only(start, "._:\\") &&

@@ -142,10 +142,14 @@ private:
         return {};
     }
 
-    // A failed parent is no error, because the job has asked to run anyway.
+    // A failed parent is no error, because the job has asked to run anyway. A missing value is,
+    // because the script would go on with incomplete input.
     CommandOutput parents(ResultFormat format) {
-        auto output = result_output(workflow().parents(), format);
-        output.status = 0;
+        const auto results = workflow().parents();
+        auto output = result_output(results, format);
+        output.status = format != ResultFormat::json && std::ranges::any_of(results, was_omitted)
+                            ? job_dead
+                            : job_done;
         return output;
     }
 

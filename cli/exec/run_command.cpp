@@ -41,15 +41,15 @@ Descriptor open_output_pipe(Descriptor& read_end) {
     return Descriptor(ends[1]);
 }
 
-// Closes the pipe at its end, or if the output is too long.
-void read_some_output(Descriptor& pipe, std::size_t max_bytes, CommandResult& end) {
+// Closes the pipe at its end, or if output that is needed is too long.
+void read_some_output(Descriptor& pipe, const Command& command, CommandResult& end) {
     std::array<char, 16'384> buffer{};
     const auto size = ::read(pipe.get(), buffer.data(), buffer.size());
     if (size < 0) return;
-    end.output_too_long = end.output.size() + static_cast<std::size_t>(size) > max_bytes;
-    if (size == 0 || end.output_too_long)
+    end.output_too_long |= end.output.size() + static_cast<std::size_t>(size) > command.max_output;
+    if (size == 0 || (end.output_too_long && command.needs_all_output))
         pipe = Descriptor();
-    else
+    else if (!end.output_too_long)
         end.output.append(buffer.data(), static_cast<std::size_t>(size));
 }
 
@@ -97,11 +97,12 @@ CommandResult run_command(
             {{runs ? ended.get() : -1, POLLIN, 0}, {captured.get(), POLLIN, 0}}};
         poll(events.data(), events.size(), static_cast<int>(check_interval.count()));
         if (events[0].revents != 0) continue;
-        if (events[1].revents != 0) read_some_output(captured, command.max_output.value_or(0), end);
+        if (events[1].revents != 0) read_some_output(captured, command, end);
         const auto now = Clock::now();
         end.timed_out = end.timed_out || is_overdue();
         end.terminated = end.terminated || should_terminate();
-        if (!kill_at && (end.timed_out || end.terminated || end.output_too_long)) {
+        if (!kill_at && (end.timed_out || end.terminated ||
+                         (end.output_too_long && command.needs_all_output))) {
             signal_session(process, SIGTERM);
             kill_at = now + kill_after;
         }

@@ -34,8 +34,10 @@ struct Command {
     bool stdout_to_stderr = false;    // redirects standard output to standard error
     bool captures_stderr = false;     // fills CommandResult::stderr_text
     std::optional<LogLine> json_line; // wraps each line that goes to standard error
-    // Captures standard output until it is closed, and terminates a command that prints more bytes.
+    // Captures standard output until it is closed, up to this many bytes.
     std::optional<std::size_t> max_output;
+    bool needs_all_output =
+        false; // terminates a command that prints more, instead of discarding it
     KillSwitch* kill_switch = nullptr; // required
 };
 

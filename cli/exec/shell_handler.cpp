@@ -108,31 +108,41 @@ std::string batch_line(
     return line + R"(,"payload":)" + (payload ? quote_json(*payload) : "null") + "}\n";
 }
 
-// In a batch, the fault may lie with another job, so only a job that ran alone dies at once.
-[[noreturn]] void reject_long_output(std::size_t jobs) {
-    throw JobFailure(
-        fmt::format(
-            "the command's standard output exceeds the limit of 1 MiB for a result{}: print the "
-            "location of large data instead, and log to standard error",
-            jobs > 1 ? ", or of 64 MiB for a batch" : ""),
-        jobs > 1 ? std::nullopt : std::optional(dead_letter()));
+std::string long_output_text(std::size_t jobs) {
+    return fmt::format(
+        "the command's standard output exceeds the limit of 1 MiB for a result{}: print the "
+        "location of large data instead, and log to standard error",
+        jobs > 1 ? ", or of 64 MiB for a batch" : "");
+}
+
+// Throws if one of the jobs requires its result. In a batch, the fault may lie with another job, so the
+// jobs are retried.
+void omit_results(std::span<const Delivery> jobs, const std::string& reason, bool is_in_batch) {
+    for (const auto& job : jobs) {
+        if (is_in_batch && job.requires_result()) throw JobFailure(reason);
+        job.omit_result(reason);
+    }
 }
 
 // The output is empty, or has a line for each job.
 void set_batch_results(const std::string& output, std::span<const Delivery> jobs) {
     if (output.empty()) return;
     const auto count = std::ranges::count(output, '\n') + (output.ends_with('\n') ? 0 : 1);
-    if (count != std::ssize(jobs))
-        throw JobFailure(fmt::format(
+    if (count != std::ssize(jobs)) {
+        const auto reason = fmt::format(
             "the command printed {} lines for {} jobs; if a job of a batch keeps its result, print "
             "one line for each job or nothing, and log to standard error",
-            count, jobs.size()));
+            count, jobs.size());
+        return omit_results(jobs, reason, true);
+    }
     std::istringstream lines(output);
     for (const auto& job : jobs) {
         std::string line;
         std::getline(lines, line);
-        if (job.keeps_result() && line.size() > max_value_bytes) reject_long_output(jobs.size());
-        job.set_result(line);
+        if (line.size() > max_value_bytes)
+            omit_results({&job, 1}, long_output_text(jobs.size()), jobs.size() > 1);
+        else
+            job.set_result(line);
     }
 }
 
@@ -235,6 +245,7 @@ Command ShellHandler::command(std::string input, const Delivery& first) const {
 // claims, or if one is cancelled.
 Outcome ShellHandler::run(
     Command command, std::span<const Delivery> deliveries, bool is_batch) const try {
+    command.needs_all_output = std::ranges::any_of(deliveries, &Delivery::requires_result);
     const OutcomeFile outcome_file;
     command.environment["ROWQ_OUTCOME"] = outcome_file.path();
     const CallServer::Registration calls(calls_, command, deliveries, is_batch);
@@ -260,9 +271,10 @@ Outcome ShellHandler::run(
     }
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
-    if (end.output_too_long) reject_long_output(deliveries.size());
+    if (end.output_too_long)
+        omit_results(deliveries, long_output_text(deliveries.size()), deliveries.size() > 1);
     const auto outcome = outcome_of(end, outcome_file);
-    if (outcome != ack()) return outcome;
+    if (outcome != ack() || end.output_too_long) return outcome;
     if (is_batch)
         set_batch_results(end.output, deliveries);
     else

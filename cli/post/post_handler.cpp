@@ -141,10 +141,11 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     const auto status_class = classify_status(reply.status, retry_statuses_);
     const bool is_result =
         reply.status != 0 && status_class == StatusClass::delivered && delivery.keeps_result();
-    if (is_result && reply.body.size() > max_value_bytes)
-        throw JobFailure(
-            "the response exceeds the limit of 1 MiB for a result: return the location of large data instead",
-            dead_letter());
+    if (is_result && reply.body.size() > max_value_bytes) {
+        delivery.omit_result(
+            "the response exceeds the limit of 1 MiB for a result: return the location of large data instead");
+        return ack();
+    }
     const bool is_incomplete = reply.status == 0 || (is_result && !reply.error.empty());
     // Reading the stop token makes the broker release the job without using an attempt, if it is
     // stopping or the lease has expired in an outage.

@@ -64,6 +64,8 @@ struct Schedule {
     std::map<std::string, std::string> headers = {}; ///< see PushOptions::headers
     std::optional<std::string> partition_key = {};   ///< see PushOptions::partition_key
     std::map<std::string, std::string> columns = {}; ///< see PushOptions::columns
+    /// Like PushOptions::expires, but counted from the scheduled time of each run. Default: never.
+    std::optional<std::chrono::milliseconds> expires = {};
 
     MissedRuns missed = MissedRuns::one; ///< the policy for runs that were missed
     int max_missed = 100;                ///< the limit of MissedRuns::all: 1 to 1,000

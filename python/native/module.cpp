@@ -163,7 +163,8 @@ Push read_push(const nb::list& jobs) {
         read("delay", options.delay)("due_at", options.due_at)(
             "partition_key", options.partition_key);
         read("keep_result", options.keep_result)("group", options.group)("after", options.after);
-        read("after_group", options.after_group)("run_anyway", options.run_anyway);
+        read("after_group", options.after_group)("run_anyway", options.run_anyway)(
+            "expires", options.expires);
         if (const auto headers = read.find<std::string>("headers")) options.headers = *headers;
         const auto key = read.find<std::string>("unique_key");
         if (!key) continue;
@@ -183,6 +184,7 @@ Schedule read_schedule(nb::handle dict) {
     Schedule to;
     read("name", to.name)("cron", to.cron)("time_zone", to.time_zone)("every", to.every);
     read("queue", to.queue)("kind", to.kind)("payload", to.payload)("priority", to.priority);
+    read("expires", to.expires);
     read("partition_key", to.partition_key)("headers", to.headers);
     to.missed = parse_missed_runs(read.find<std::string>("missed").value()).value();
     to.overlap = parse_overlap(read.find<std::string>("overlap").value()).value();
@@ -472,6 +474,12 @@ void define_job(nb::module_& module) {
         .def("ack", [](Job& self, Text result) {
             self.worker->with_delivery(self, [&](Delivery& it) {
                 it.set_result(result);
+                it.settle_async(ack());
+            });
+        })
+        .def("ack_without_result", [](Job& self, Text reason) {
+            self.worker->with_delivery(self, [&](Delivery& it) {
+                it.omit_result(reason);
                 it.settle_async(ack());
             });
         })

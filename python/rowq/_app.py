@@ -58,6 +58,7 @@ class TaskOptions(TypedDict, total=False):
     queue: str
     priority: int
     keep_result: bool | Duration
+    expires: Duration
     max_attempts: int
     backoff: tuple[Duration, Duration]
     retry_on: Exceptions
@@ -119,7 +120,7 @@ class App:
 
         - `kind`: its name in the database. Default: "module.function".
         - `aliases`: former kinds, whose jobs it also runs.
-        - `queue`, `priority`, `keep_result`: the defaults of these `PushOptions`.
+        - `queue`, `priority`, `keep_result`, `expires`: the defaults of these `PushOptions`.
         - `max_attempts`: attempts until a job is dead. Default: 25, which takes 4 to 9 days.
         - `backoff`: the first and the longest delay, which doubles. Default: 1 s and 1 day.
         - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
@@ -139,6 +140,7 @@ class App:
             queue=options.get("queue", "default"),
             priority=options.get("priority"),
             keep_result=options.get("keep_result"),
+            expires=options.get("expires"),
         )
         handler = _handler_for(task, options)
         aliases = options.get("aliases") or ()
@@ -180,7 +182,7 @@ class App:
         previous job is unfinished. No result is kept. Raises `ConfigError`.
         """
         fields = _fields_of(prepared([job]))[0]
-        allowed = {"queue", "priority", "partition_key", "headers", "keep_result"}
+        allowed = {"queue", "priority", "partition_key", "headers", "keep_result", "expires"}
         if other := {key for key, value in job.options.items() if value is not None} - allowed:
             raise ConfigError(f"a scheduled job cannot have the option {min(other)}")
         if missed not in ("skip", "one", "all") or overlap not in ("allow", "skip"):

@@ -24,8 +24,9 @@ R = TypeVar("R", covariant=True)
 class JobResult(Generic[R]):
     """What has become of a job whose result is kept.
 
-    `state` is "pending", "done", "dead", "cancelled", "deleted" or "dropped". `value` is what a
-    done job has returned, decoded if it is JSON. `error` says why any other has ended.
+    `state` is "pending", "done", "dead", "cancelled", "expired", "deleted" or "dropped". `value` is
+    what a done job has returned, decoded if it is JSON. `error` says why any other has ended, or
+    why the value of a group's member could not be kept.
     """
 
     id: Id
@@ -35,8 +36,8 @@ class JobResult(Generic[R]):
     ended_at: datetime | None
 
     def get(self) -> R:
-        """Returns the value, or raises `JobFailedError` if the job is not done."""
-        if self.state != "done":
+        """Returns the value, or raises `JobFailedError` if there is an error or no end yet."""
+        if self.state != "done" or self.error:
             raise JobFailedError(f"job {self.id} is {self.state}: {self.error}")
         return cast(R, self.value)
 

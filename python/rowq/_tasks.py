@@ -42,6 +42,7 @@ class PushOptions(TypedDict, total=False):
     - `queue`: default "default".
     - `priority`: lower values run first. Default: 0.
     - `delay`, `due_at`: when the job is due, as a duration or an aware datetime. Default: now.
+    - `expires`: the job never runs unless it starts within this time. Default: no deadline.
     - `partition_key`: its tenant or entity, for order, fairness and limits.
     - `headers`: JSON values that the task finds in `Delivery.headers`.
     - `unique_key`: up to 255 bytes. A queue has one unfinished job per key, whatever its kind.
@@ -59,6 +60,7 @@ class PushOptions(TypedDict, total=False):
     priority: int | None
     delay: Duration | None
     due_at: datetime | None
+    expires: Duration | None
     partition_key: Id | None
     headers: Mapping[str, Any] | None
     unique_key: str | None
@@ -76,7 +78,7 @@ def _to_native(name: str, value: Any) -> object:
     match name:
         case "keep_result" if isinstance(value, bool):
             return microseconds(timedelta(days=1), name) if value else None
-        case "delay" | "unique_window" | "keep_result":
+        case "delay" | "expires" | "unique_window" | "keep_result":
             return microseconds(value, name)
         case "due_at":
             return from_datetime(value, name)

@@ -379,7 +379,12 @@ def _without_own_frames(error: BaseException) -> BaseException:
 
 
 def _ack(job: _native.Job, value: object) -> None:
-    job.ack(encode_final(value, "the task's result") if job.keeps_result else "")
+    try:
+        result = encode_final(value, "the task's result") if job.keeps_result else ""
+    except DeadLetter as error:  # the job dies only if its push has asked for the result
+        job.ack_without_result(str(error))
+    else:
+        job.ack(result)
 
 
 def _spawn(target: Callable[..., None], *args: object) -> threading.Thread:

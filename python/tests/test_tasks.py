@@ -257,6 +257,24 @@ def test_groups_and_dependencies(app):
     assert [one.value for one in group.results()] == [1, 4, 9]
 
 
+def test_a_member_survives_a_result_that_nobody_asked_for(app):
+    task = app.task(lambda: {1, 2}, kind="returns a set")
+    member, asked = (task.using(group="g", keep_result=keep).push() for keep in (False, True))
+    with rowq.Worker(app):
+        for job, words in ((member, "is done: its result was not kept"), (asked, "is dead")):
+            with pytest.raises(rowq.JobFailedError, match=words):
+                job.result(SOON)
+
+
+def test_a_task_expires(app):
+    task = app.task(lambda: "ran", kind="code", keep_result=True, expires=0.01)
+    late, in_time = task.using(queue="unserved").push(), task.using(expires=3600).push()
+    with rowq.Worker(app):
+        assert in_time.result(SOON) == "ran"
+        with pytest.raises(rowq.JobFailedError, match="is expired"):
+            late.result(SOON)
+
+
 @on()
 def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
     calls = []

@@ -485,7 +485,8 @@ private:
             .priority = entry.integer("priority"),
             .headers = entry.named_texts("headers"),
             .partition_key = entry.text("partition_key"),
-            .columns = entry.named_texts("columns")};
+            .columns = entry.named_texts("columns"),
+            .expires = entry.duration("expires")};
         update(schedule.time_zone, entry.text("time_zone"));
         update(schedule.missed, entry.choice("missed", MissedRuns::all));
         update(schedule.max_missed, entry.number("max_missed", 1, max_count));

@@ -111,9 +111,11 @@ bool read_definition_field(
         return has_valid_max_missed(schedule);
     }
     if (key == "priority") return (schedule.priority = json_integer(value)).has_value();
-    if (key == "every_ms") {
+    if (key == "every_ms" || key == "expires_ms") {
         const auto count = json_integer(value, 1, max_stored_milliseconds);
-        if (count) schedule.every = std::chrono::milliseconds(*count);
+        if (count)
+            (key == "every_ms" ? schedule.every : schedule.expires) =
+                std::chrono::milliseconds(*count);
         return count.has_value();
     }
     if (key == "cron")
@@ -193,6 +195,7 @@ std::string encode_definition(const Schedule& schedule) {
     if (!schedule.cron.empty()) object["cron"] = schedule.cron;
     if (!schedule.kind.empty()) object["kind"] = schedule.kind;
     if (schedule.every) object["every_ms"] = schedule.every->count();
+    if (schedule.expires) object["expires_ms"] = schedule.expires->count();
     if (schedule.priority) object["priority"] = *schedule.priority;
     if (!schedule.headers.empty()) object["headers"] = schedule.headers;
     if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;

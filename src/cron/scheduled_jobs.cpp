@@ -119,7 +119,12 @@ void ScheduledJobs::push(
         return encode_text_payload(schedule.payload);
     };
     Inserts inserts{{dialect_, fitted_}, statements_, clock, encode, {}};
-    for (const auto run : runs) inserts.settings.push_back(settings_for(schedule, run));
+    for (const auto run : runs) {
+        inserts.settings.push_back(settings_for(schedule, run));
+        // The deadline counts from the scheduled time, so a run that is made up late may be overdue.
+        if (auto& expires = inserts.settings.back().options.expires; expires && run < now)
+            *expires -= std::chrono::floor<std::chrono::milliseconds>(now - run);
+    }
     const auto effects = effects_for(inserts.settings);
     inserts.needs_ids = effects != nullptr;
     if (shards_) inserts.buckets = shards_->node_for_new_jobs().buckets;
@@ -198,7 +203,7 @@ Inserts::Settings ScheduledJobs::settings_for(const Schedule& schedule, Timestam
     add_if_stored(schedule_header, schedule.name);
     add_if_stored(scheduled_at_header, ScheduledRun{.time = run}.time_text());
 
-    PushOptions options{.priority = schedule.priority};
+    PushOptions options{.priority = schedule.priority, .expires = schedule.expires};
     if (!headers.empty()) options.headers = join_json_object(headers);
     if (!schedule.kind.empty()) options.kind = schedule.kind;
     if (schedule.partition_key) options.partition_key = *schedule.partition_key;

@@ -60,6 +60,14 @@ Inserts::Settings checked_settings(
     if (options.delay.value_or(std::chrono::microseconds{0}) > max_push_delay ||
         due < Timestamp{} || due - max_push_delay > clock.now())
         reject_push("a job's due time must be between 1970 and 100 years from now");
+    if (options.expires) {
+        if (options.expires->count() < 1 || *options.expires > max_push_delay)
+            reject_push("expires must be between 1 ms and 100 years; leave it out for no deadline");
+        if (options.delay >= *options.expires || due >= clock.now() + *options.expires)
+            reject_push(
+                "the job would expire before it is due: expires counts from the push, so make "
+                "it longer than the delay");
+    }
     return {std::string(queue), options, {table, queue, options, jobs}};
 }
 

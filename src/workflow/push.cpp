@@ -118,14 +118,7 @@ private:
                 "but the table's description has no headers column: add one");
         if (options.keep_result)
             store_->check_duration("the time to keep a result", *options.keep_result);
-        if (options.expires) {
-            store_->check_duration("the time until a job expires", *options.expires);
-            store_->require_steps();
-            if (now_ + *options.expires <= std::max(due_time(options), now_))
-                store_->reject(
-                    "the job would expire before it is due: `expires` (--expires) counts from "
-                    "the push, so make it longer than the delay");
-        }
+        if (options.expires) store_->require_steps();
         for (const auto& group : {options.group, options.after_group}) {
             if (group) store_->check_name("a job group", *group);
         }

@@ -70,6 +70,22 @@ TEST_P(ScriptWorkflows, read_their_parents) {
     EXPECT_TRUE(lines("ran").empty());
 }
 
+TEST_P(ScriptWorkflows, may_print_too_much_as_members_but_their_callback_notices) {
+    const auto member = pushed("--group g 'head -c 1300000 /dev/zero'");
+    const auto worker = start_script_worker();
+    expect_exit(0, "rowq group close g && " + push_and_wait + "--after-group g true");
+    expect_exit(65, "rowq result " + member, "is done: its result was not kept");
+    expect_exit(65, push_and_wait + "--after-group g 'rowq job parents'");
+}
+
+TEST_P(ScriptWorkflows, expire_in_a_queue_without_workers) {
+    expect_exit(0, "rowq schedule add tick --every 1s --queue idle --expires 10ms ''");
+    expect_exit(0, "rowq schedule run tick");
+    const auto worker = start_script_worker();
+    expect_exit(6, push_and_wait + "--queue idle --expires 10ms true", "is expired");
+    expect_exit(0, "rowq explain 1", "has expired");
+}
+
 TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
     std::ofstream(folder / "flow") << R"sh(
         export ROWQ_DB=nowhere: ROWQ_CONFIG=missing

@@ -188,7 +188,7 @@ TEST_P(AdminJobs, pages_are_complete_with_any_index) {
             time_if("i % 11 = 0", far_ahead), time_if("i % 17 = 0", long_ago),
             time_if("i % 19 = 0", long_ago)));
     session().run("UPDATE work SET attempt = 2 WHERE id % 5 = 0");
-    fail("id % 3 = 0", std::string(cancelled_message));
+    fail("id % 3 = 0", "cancelled by an operator");
     const auto with_status =
         flat_work()
             .queue("queue")
@@ -501,7 +501,7 @@ TEST_P(AdminJobs, drops_are_not_counted_as_successes) {
 TEST_P(AdminJobs, retention_of_dead_jobs_includes_cancelled_ones) {
     create_work();
     generate(1, "failed", time_if("true", long_ago));
-    fail("true", std::string(cancelled_message));
+    fail("true", "cancelled by an operator");
     Broker worker = broker();
     worker.subscribe(work(), "q", [](const std::string&) {}).keep_dead(1h);
     worker.start();

@@ -125,7 +125,7 @@ TEST_P(ExplainRows, names_missing_done_dead_and_delayed_jobs) {
     const auto past = instant_from_now(database(), -60), future = instant_from_now(database(), 600);
     update(1, "processed_at = " + past);
     update(2, "failed_at = " + past + ", last_error = 'SMTP 550'");
-    update(3, "failed_at = " + past + ", last_error = " + literal(cancelled_message));
+    update(3, "failed_at = " + past + ", last_error = " + literal("cancelled by an operator"));
     update(4, "retry_after = " + future);
     update(5, "retry_after = " + future + ", attempt = 3, last_error = 'timeout'");
     update(6, "locked_until = " + future + ", locked_by = 'gone:17'");

@@ -607,6 +607,148 @@ TEST_P(WorkflowsOnLeases, a_job_in_a_dead_letter_table_keeps_its_steps_whoever_p
     EXPECT_EQ(steps_after_pruning(), 0);
 }
 
+TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
+    const auto follow = [&](Text key) {
+        return publisher->push_unique(key, "", {.on_conflict = OnConflict::follow}).outcome;
+    };
+    for (const auto* key : {"sleeps", "is woken", "snoozes"}) publisher->push_unique(key, key);
+    work([](Text job, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        flow.step("read", [] {});
+        if (job == "sleeps") flow.sleep("nap", 1h);
+        if (job == "is woken") flow.wait_for_event("go");
+        return snooze(1h);
+    });
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::snooze, 3));
+    workers.reset();
+    client->send_event("go");
+    for (const auto* key : {"sleeps", "is woken", "snoozes"}) {
+        EXPECT_EQ(follow(key), PushOutcome::deferred) << key;
+        EXPECT_EQ(follow(key), PushOutcome::duplicate) << key;
+    }
+    publisher->push_unique("crashed", "last attempt");
+    publisher->push_unique("backs off", "last attempt", {.push = {.delay = 1h}});
+    session().run("UPDATE jobs SET attempt = 26 WHERE payload = 'last attempt'");
+    EXPECT_EQ(follow("crashed"), row_lock() ? PushOutcome::duplicate : PushOutcome::deferred);
+    EXPECT_EQ(follow("backs off"), PushOutcome::duplicate);
+}
+
+TEST_P(WorkflowsOnLeases, a_member_that_is_replaced_after_a_failed_run_leaves_its_group) {
+    const UniqueOptions member{.on_conflict = OnConflict::replace, .push = {.group = "g"}};
+    publisher->push_unique("k", "old", member);
+    work([&](Text job) { return job == "old" && gate.wait() ? retry_after(1h) : ack(); });
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    publisher->push_unique("k", "new", member);
+    client->close_group("g");
+    gate.open();
+    EXPECT_TRUE(client->group("g", soon).succeeded());
+}
+
+TEST_P(WorkflowsOnLeases, a_job_does_not_inherit_the_result_of_one_that_had_its_id) {
+    work_on_graphs();
+    EXPECT_EQ(value_of(push("old")), "old");
+    workers.reset();
+    session().run(
+        of("TRUNCATE jobs RESTART IDENTITY", "DELETE FROM sqlite_sequence", "TRUNCATE jobs"));
+    ASSERT_EQ(publisher->push("new"), Id(1));
+    expect_error(ErrorCode::not_found, "no result", [&] { return client->result(1); });
+    expect_error(ErrorCode::not_found, "no result", [&] { return push("c", {.after = {1}}); });
+    EXPECT_FALSE(admin().workflow(1));
+}
+
+TEST_P(WorkflowsOnLeases, a_handler_cannot_make_its_job_look_cancelled_or_expired) {
+    work([](Text job) { throw JobFailure(job, dead_letter()); });
+    for (const auto* error : {"cancelled by an operator", "expired before it started"}) {
+        const auto id = push(error);
+        EXPECT_EQ(client->result(id, soon).state, dead);
+        EXPECT_EQ(admin().show(id).value().job.state, JobState::dead);
+    }
+}
+
+TEST_P(WorkflowsOnLeases, reading_never_writes) {
+    const auto member = push("m", {.group = "g"});
+    client->close_group("g");
+    session().run("DELETE FROM jobs");
+    EXPECT_EQ(client->result(member).state, deleted);
+    EXPECT_EQ(client->group("g", soon).failed, 1);
+    EXPECT_EQ(rows("rowq_promises WHERE scope = 'job:1' AND state = 0"), 1);
+}
+
+TEST_P(WorkflowsOnLeases, a_member_succeeds_although_its_result_is_too_large) {
+    const auto member = publisher->push("m", {.group = "g"}), asked = push("a", {.group = "g"});
+    work([](Text) { return std::string(max_value_bytes + 1, 'x'); });
+    EXPECT_EQ(client->result(asked, soon).state, dead);
+    EXPECT_EQ(client->result(member, soon).state, done);
+    expect_error(ErrorCode::not_found, "not kept", [&] { return client->result(member).get(); });
+}
+
+class Expiry : public Workflows {
+protected:
+    // The wake-up for the deadline goes too, so that only the claiming worker can notice it.
+    void pass_deadlines() {
+        session().run(
+            postgres() ? R"(UPDATE jobs SET headers = replace(headers::text, '"20', '"19')::jsonb)"
+                       : R"(UPDATE jobs SET headers = replace(headers, '"20', '"19'))");
+        session().run("DELETE FROM rowq_wakeups");
+    }
+};
+ROWQ_EVERY_CASE(Expiry);
+
+TEST_P(Expiry, is_checked_before_the_start_and_lifted_by_a_redrive) {
+    const auto id =
+        publisher->push_unique("k", "late", {.push = {.keep_result = 1h, .expires = 1h}}).id;
+    const auto child = push("c", {.after = {id}});
+    pass_deadlines();
+    EXPECT_EQ(publisher->push_unique("k", "next").outcome, PushOutcome::deferred);
+    work_on_graphs();
+    EXPECT_EQ(value_of(child), "dead: its parent job 1 is expired");
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_reported(Event::Kind::expired));
+    EXPECT_EQ(runs, 1);
+    EXPECT_EQ(admin().redrive({.state = JobState::expired}), 1);
+    EXPECT_TRUE(eventually([&] { return value_of(child) == "c(late)"; }));
+}
+
+TEST_P(Expiry, ends_a_job_that_no_worker_claims) {
+    admin().pause("q");
+    work_on_graphs();
+    const auto id = push("x", {.expires = 50ms});
+    EXPECT_EQ(value_of(id), "expired: expired before it started");
+    EXPECT_EQ(admin().explain(id).reasons.at(0).code, "expired");
+    expect_error(ErrorCode::invalid_config, "before it is due", [&] {
+        return push("x", {.delay = 2h, .expires = 1h});
+    });
+    expect_error(ErrorCode::invalid_config, "1 ms", [&] { return push("x", {.expires = 0s}); });
+}
+
+TEST_P(Expiry, spares_a_job_that_has_started_but_not_one_that_was_only_claimed) {
+    const auto started =
+        publisher->push_many({"fails", "snoozes"}, {.keep_result = 1h, .expires = 1h});
+    work([](Text job) { return job == "fails" ? retry_after(1h) : snooze(1h); });
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 2));
+    workers.reset();
+    const auto prefetched = push("its worker has crashed", {.expires = 1h});
+    session().run("UPDATE jobs SET attempt = 2 WHERE id = " + rowq::to_string(prefetched));
+    pass_deadlines();
+    admin().retry_now({.ids = started});
+    work_on_graphs();
+    for (const auto& result : results_of(started)) EXPECT_EQ(result.state, done);
+    EXPECT_EQ(client->result(prefetched, soon).state, expired);
+}
+
+TEST_P(Expiry, of_a_kind_counts_from_the_due_time) {
+    const auto long_ago = Clock().now() - 2h;
+    const auto late = push("", {.kind = "code", .due_at = long_ago});
+    const std::vector others{
+        push("", {.kind = "code"}), push("", {.kind = "invoice", .due_at = long_ago})};
+    Kinds kinds;
+    kinds.add("code", [](Text) {}).expires(1h);
+    kinds.add("invoice", [](Text) {});
+    work(kinds);
+    EXPECT_EQ(client->result(late, soon).state, expired);
+    for (const auto& result : results_of(others)) EXPECT_EQ(result.state, done);
+}
+
 class WorkflowsOnServers : public Workflows {};
 ROWQ_CASES(WorkflowsOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
@@ -641,6 +783,35 @@ TEST_P(WorkflowsOnServers, a_group_is_not_complete_while_a_new_member_is_uncommi
         return Workflow(delivery).parents().size();
     });
     EXPECT_EQ(value_of(outsider) + value_of(callback), "02");
+}
+
+TEST_P(WorkflowsOnServers, idle_groups_cost_no_statement_each) {
+    constexpr int groups = 200;
+    std::vector<NewJob<std::string>> members, callbacks;
+    for (int i = 0; i < groups; ++i) {
+        members.push_back({"bad", {.delay = i % 2 * 1h, .group = std::to_string(i)}});
+        callbacks.push_back({"c", {.after_group = std::to_string(i)}});
+    }
+    publisher->push_many(members);
+    for (int i = 0; i < groups; ++i) client->close_group(std::to_string(i));
+    publisher->push_many(callbacks);
+    work_on_graphs();
+    ASSERT_TRUE(eventually([&] {
+        return count("failed_at IS NOT NULL") == groups &&
+               rows("rowq_wakeups WHERE due_us >= 0") == 0;
+    }));
+    workers.reset();
+
+    const RelayTo network(database());
+    Broker idle(network.url(), options());
+    idle.subscribe(table, "another queue", [](Text) {}).poll_interval(1h);
+    idle.start();
+    const auto before = network.round_trips();
+    for (int sweeps = 0; sweeps < 2; ++sweeps) { // the second begins after the first has ended
+        session().run("DELETE FROM rowq_wakeups");
+        ASSERT_TRUE(eventually([&] { return rows("rowq_wakeups") > 0; }));
+    }
+    EXPECT_LT(network.round_trips() - before, groups);
 }
 
 TEST_P(WorkflowsOnServers, a_step_takes_one_round_trip) {

@@ -52,10 +52,12 @@ public:
         for (const auto& error : history_.errors) report("an error without a fault: {}", error);
         for (const Job& job : history_.jobs) {
             if (job.exists()) check_fate(job);
+            if (job.stored_result) check_result(job);
             if (!job.unique_key.empty()) check_unique_push(job);
         }
         for (const Run& run : history_.runs) {
             check_start(run);
+            check_deadline_and_parents(run);
             if (!had_claim(run)) continue;
             for (const Run& earlier : history_.runs) {
                 if (earlier.time.begin < run.time.begin && had_claim(earlier))
@@ -105,7 +107,9 @@ private:
         const bool dead = job.found_dead != never;
         if (!removed && !dead && !returned("ack") && !returned("drop"))
             report("job {} was lost", job.number);
-        if (dead && !removed && history_.first_fault == never &&
+        const bool has_other_cause =
+            job.stored_result == ResultState::expired || may_have_failed_parent(job);
+        if (dead && !removed && !has_other_cause && history_.first_fault == never &&
             count_runs(job, [](const Run& run) { return run.settled_as == "dead_letter"; }) == 0)
             report("job {} died without a cause", job.number);
         if (scenario_.driver != Driver::transaction) return;
@@ -114,6 +118,45 @@ private:
             (!removed && !dead && !returned("drop"));
         if (job.ledger_rows < int{acked} || job.ledger_rows > int{returned("ack") && !dead})
             report("the writes of job {} were committed {} times", job.number, job.ledger_rows);
+    }
+
+    [[nodiscard]] bool may_have_failed_parent(const Job& job) const {
+        return job.dies_with_parents && std::ranges::any_of(history_.jobs, [&](const Job& parent) {
+                   return parent.exists() && job.parents.contains(parent.id) &&
+                          (parent.stored_result != ResultState::done || parent.redriven != never);
+               });
+    }
+
+    void check_result(const Job& job) {
+        const auto runs = count_runs(job, [](const Run&) { return true; });
+        const auto chose_ack = count_runs(job, [](const Run& run) { return run.outcome == "ack"; });
+        const auto acked = count_runs(job, [](const Run& run) { return run.settled_as == "ack"; });
+        const auto state = job.stored_result.value();
+        if (state == ResultState::pending ||
+            (state == ResultState::done ? chose_ack == 0 : acked > 0) ||
+            (state == ResultState::expired && (!job.expires || runs > 0)))
+            report("job {} has the result {}", job.number, rowq::to_string(state));
+    }
+
+    // A handler's start is logged some time after the check of its deadline. So the deadline is compared
+    // with what must have preceded that check.
+    void check_deadline_and_parents(const Run& run) {
+        const Job& job = job_of(run);
+        Time earliest = history_.began;
+        std::set<std::int64_t> acked;
+        for (const Run& other : history_.runs) {
+            if (!job.parents.contains(other.id) || other.outcome != "ack" ||
+                other.time.end > run.time.begin)
+                continue;
+            acked.insert(other.id);
+            if (other.finished() && job_of(other).redriven == never)
+                earliest = std::max(earliest, other.time.end);
+        }
+        if (job.dies_with_parents && acked != job.parents)
+            report("job {} started although a parent had not succeeded", job.number);
+        if (job.expires && run.time.begin < job.redriven &&
+            std::chrono::microseconds(earliest - job.pushed.end) > *job.expires)
+            report("job {} started after its deadline", job.number);
     }
 
     void check_start(const Run& run) {
@@ -163,11 +206,15 @@ private:
             keeps_place)
             report("job {} overtook job {} in strict order", a.number, b.number);
         const bool overlaps_parent =
-            a.parent == b.id ? start < b.redriven
-                             : b.parent == a.id && start < first.time.end && start < a.redriven;
+            a.parents.contains(b.id)
+                ? start < b.redriven
+                : b.parents.contains(a.id) && start < first.time.end && start < a.redriven;
         if (overlaps_parent)
             report(
                 "of jobs {} and {}, one started before its parent had ended", a.number, b.number);
+        if (a.awaited == b.id && first.outcome != "snooze" && start > first.time.end &&
+            start < b.redriven)
+            report("job {} went on before job {}, which it awaits, had ended", a.number, b.number);
         if (a.number != b.number) return;
         if (first.finished() || (first.settled_as == "dead_letter" && start < a.redriven))
             report("job {} ran again after {}", a.number, first.settled_as);
@@ -183,7 +230,7 @@ private:
         const Time start = run.time.begin;
         for (const Job& ahead : history_.jobs) {
             if (!same_group(ahead, job) || !ahead.unique_key.empty() || ahead.id >= job.id ||
-                ahead.cancelled.begin < start)
+                ahead.cancelled.begin < start || ahead.may_end_unstarted())
                 continue;
             if (scenario_.fifo_order == FifoOrder::strict && run.committed() &&
                 ahead.found_dead != never && start < ahead.found_dead)

@@ -4,9 +4,11 @@
 #include "model/scenario.hpp"
 
 #include <rowq/unique.hpp>
+#include <rowq/workflow.hpp>
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,7 +29,10 @@ struct Job {
     std::string key = {}; // the partition key
     int priority = 0;
     bool delayed = false;
-    std::int64_t parent = 0; // its id
+    std::set<std::int64_t> parents = {}; // their ids; the members, for the callback of a job group
+    bool dies_with_parents = false;
+    std::int64_t awaited = 0; // the id of a job that its handler awaits
+    std::optional<std::chrono::milliseconds> expires = {};
     std::string unique_key = {};
     OnConflict policy = OnConflict::keep;
 
@@ -40,8 +45,10 @@ struct Job {
     Time redriven = never;   // likewise
     Time found_dead = never; // at the end, just before it was deleted
     int ledger_rows = 0;
+    std::optional<ResultState> stored_result = {}; // at the end
 
     [[nodiscard]] bool exists() const { return result != PushOutcome::duplicate; }
+    [[nodiscard]] bool may_end_unstarted() const { return dies_with_parents || expires; }
 };
 
 // One delivery to a handler.

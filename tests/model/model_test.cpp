@@ -46,6 +46,7 @@ public:
         read_log();
         for (const auto& number : session().column("SELECT job FROM ledger"))
             ++history_.jobs.at(std::stoul(number)).ledger_rows;
+        read_results();
         return violations(scenario_, history_);
     } catch (const std::exception& error) {
         return {error.what()};
@@ -161,21 +162,15 @@ private:
             job.policy = static_cast<OnConflict>(random_.below(3));
         }
         const bool fails = random_.percent(job.unique_key.empty() ? 25 : 50);
-        const auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
-        if (scenario_.has_workflows && random_.percent(30) && !history_.jobs.empty()) {
-            job.parent = random_.pick(history_.jobs).id;
-            job.delayed = true;
-            note(fmt::format("job {} follows id {}", job.number, job.parent));
-        }
+        auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
         // An explicit delay keeps all due times on one clock.
         PushOptions options{
             .kind = job.number % 3 == 0 ? "new" : "old",
             .delay = job.delayed ? 40ms : 0ms,
             .priority = job.priority,
             .partition_key = job.key};
-        if (scenario_.has_workflows) options.keep_result = 1h;
-        if (job.parent != 0) options.after = {job.parent};
-        options.run_anyway = job.parent != 0;
+        if (scenario_.has_workflows) add_workflow(job, options);
+        if (job.awaited != 0) payload += fmt::format(" @{}", job.awaited);
         auto& publisher =
             publishers_.try_emplace(job.queue, console_, table_, job.queue).first->second;
         job.pushed.begin = now();
@@ -188,6 +183,8 @@ private:
         job.pushed.end = now();
         job.id = std::get<std::int64_t>(result.id);
         job.result = result.outcome;
+        if (options.group) job_groups_.back().insert(job.id);
+        if (options.after_group) client_.close_group(*options.after_group);
         constexpr std::array policies{" keep", " replace", " follow"};
         note(fmt::format(
             "push job {} ({} {} priority {}{}) {}{}: id {} {}", payload, job.queue, job.key,
@@ -195,6 +192,56 @@ private:
             job.unique_key.empty() ? "" : policies.at(static_cast<std::size_t>(job.policy)), job.id,
             rowq::to_string(job.result)));
         history_.jobs.push_back(std::move(job));
+    }
+
+    // A job waits only for earlier ones, so there is no cycle. A unique job only gets a parent, because
+    // the checks of unique pushes assume that it runs.
+    void add_workflow(Job& job, PushOptions& options) {
+        options.keep_result = 1h;
+        if (history_.jobs.empty()) return;
+        const bool is_unique = !job.unique_key.empty();
+        const auto group = std::to_string(job_groups_.size());
+        const Job& earlier = pick_job();
+        const int choice = random_.below(100);
+        if (choice < 30) {
+            job.parents = {earlier.id};
+            options.after = {earlier.id};
+        } else if (choice < 40 && !is_unique && !job_groups_.back().empty()) {
+            job.parents = job_groups_.back();
+            options.after_group = group;
+            job_groups_.emplace_back();
+        } else if (
+            choice < 55 && !is_unique && earlier.unique_key.empty() &&
+            scenario_.driver != Driver::batch) {
+            job.awaited = earlier.id;
+        }
+        job.delayed |= !job.parents.empty();
+        job.dies_with_parents = random_.percent(50) && !job.parents.empty() && !is_unique;
+        options.run_anyway = !job.parents.empty() && !job.dies_with_parents;
+        if (random_.percent(30) && !is_unique && !options.after_group) options.group = group;
+        if (random_.percent(20) && !is_unique)
+            options.expires = job.expires = 50ms + 1ms * random_.below(400);
+        note(fmt::format(
+            "job {} {} ids [{}], is in group [{}], expires in {} ms", job.number,
+            job.dies_with_parents ? "needs" : "follows", fmt::join(job.parents, " "),
+            options.group.value_or(""), job.expires.value_or(0ms).count()));
+    }
+
+    // Reads the stored promises, because a client would correct them by the jobs' rows.
+    void read_results() {
+        for (const auto& row :
+             session().rows("SELECT scope, state FROM rowq_promises WHERE scope LIKE 'job:%'"))
+            job_with(std::stoll(row[0].substr(4))).stored_result =
+                static_cast<ResultState>(std::stoi(row[1]));
+        for (std::size_t i = 0; i + 1 < job_groups_.size(); ++i) {
+            const auto group = client_.group(std::to_string(i + 1));
+            const auto done = std::ranges::count_if(job_groups_[i], [&](std::int64_t id) {
+                return job_with(id).stored_result == ResultState::done;
+            });
+            if (!group.complete() || group.done != done ||
+                group.done + group.failed != std::ssize(job_groups_[i]))
+                throw std::runtime_error("the counts of job group " + group.name + " are wrong");
+        }
     }
 
     // Sets a time in each job of the queue that does not have it yet.
@@ -245,6 +292,9 @@ private:
     }
 
     void redrive() {
+        for (Job& job : history_.jobs) { // it may be revived with a parent
+            if (job.dies_with_parents) job.redriven = std::min(job.redriven, now());
+        }
         for (const auto& id : dead_ids()) {
             Job& job = job_with(std::stoll(id));
             if (job.cancelled.happened()) continue;
@@ -292,8 +342,12 @@ private:
     bool clear_obstacles() {
         for (const auto& id : dead_ids()) {
             Job& job = job_with(std::stoll(id));
-            job.found_dead = std::min(job.found_dead, now());
-            note(fmt::format("delete dead id {}: {}", id, admin_.delete_all({.ids = {job.id}})));
+            const Time found = now();
+            const auto deleted = admin_.delete_all({.ids = {job.id}});
+            // A dependent may be revived instead.
+            if (deleted > 0 || !job.dies_with_parents)
+                job.found_dead = std::min(job.found_dead, found);
+            note(fmt::format("delete dead id {}: {}", id, deleted));
         }
         const auto parked = "retry_after BETWEEN " + instant_from_now(*database_, 3'000) + " AND " +
                             instant_from_now(*database_, 4'000);
@@ -311,6 +365,8 @@ private:
     Broker console_{database_->url(), BrokerOptions().observer(std::make_shared<Recorder>())};
     const rowq::Table<void> table_ = standard_table(scenario_.table());
     Admin admin_{console_, table_};
+    WorkflowClient client_{console_, table_};
+    std::vector<std::set<std::int64_t>> job_groups_{1}; // the members' ids; only the last is open
     std::map<std::string, Publisher<std::string>> publishers_;
 
     TemporaryFolder folder_;

@@ -140,7 +140,7 @@ struct Scenario {
     bool operates;      // an operator cancels, deletes, retries, redrives and pauses
     bool has_faults;    // workers are killed, restarted and disconnected
     bool routes_kinds;  // and the first worker process does not know one of them
-    bool has_workflows; // jobs keep results, and some wait for a parent or sleep
+    bool has_workflows; // jobs keep results; some wait, belong to a job group or have a deadline
     std::size_t keys;
     std::size_t workers; // per subscription
     std::vector<Limit> limits;

@@ -42,7 +42,7 @@ public:
     void on(const Event& event) noexcept override {
         using enum Event::Kind;
         constexpr std::array wanted{settled, released, lost,    cancelled, error,
-                                    warning, paused,   resumed, failed};
+                                    warning, paused,   resumed, failed,    expired};
         if (std::ranges::count(wanted, event.kind) == 0) return;
         std::string_view details = event.error != nullptr ? event.error->what() : event.text;
         if (event.kind == settled) details = rowq::to_string(event.outcome->kind());
@@ -142,6 +142,7 @@ private:
     }
 
     // A payload is the job's number, a space, and one letter for each attempt that does not ack.
+    // It ends with " @ID" if the job awaits another.
     std::vector<Outcome> run(
         std::span<const std::string> jobs, std::span<const Delivery> deliveries) {
         const auto call = ++calls_;
@@ -154,7 +155,7 @@ private:
         std::vector<Outcome> outcomes;
         for (std::size_t i = 0; i < jobs.size(); ++i) {
             const auto at = jobs[i].find(' ') + static_cast<std::size_t>(deliveries[i].attempt());
-            const auto outcome = random.percent(5) || sleeps(jobs[i], deliveries[i])
+            const auto outcome = random.percent(5) || waits(jobs[i], deliveries[i])
                                      ? snooze(short_delay)
                                      : outcome_of(at < jobs[i].size() ? jobs[i][at] : 'a');
             outcomes.push_back(outcome);
@@ -166,9 +167,11 @@ private:
     }
 
     // After an error, the job merely snoozes.
-    [[nodiscard]] bool sleeps(const std::string& job, const Delivery& delivery) const try {
+    [[nodiscard]] bool waits(const std::string& job, const Delivery& delivery) const try {
         if (scenario_.has_workflows && scenario_.driver != Driver::batch && std::stoi(job) % 4 == 0)
             Workflow(delivery).sleep("nap", short_delay);
+        if (const auto mark = job.find('@'); mark != std::string::npos)
+            static_cast<void>(Workflow(delivery).await({job.substr(mark + 1)}));
         return false;
     } catch (...) {
         return true;

@@ -161,7 +161,7 @@ export function jobButtons(info, { id, state, parked_column: isParked }) {
     return [
         state === 'scheduled' && actionButton(info, 'Run now', makeDue('retry')),
         state === 'retrying' && actionButton(info, 'Retry now', makeDue('retry'), primary),
-        ['dead', 'cancelled'].includes(state) &&
+        ['dead', 'cancelled', 'expired'].includes(state) &&
             actionButton(info, 'Redrive', makeDue('redrive'), primary),
         [...queuedStates, 'running'].includes(state) &&
             actionButton(info, 'Cancel', stop('cancel', cancelEffect)),

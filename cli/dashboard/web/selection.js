@@ -26,11 +26,11 @@ export const jobCheckBox = (job, info) =>
     !info.read_only && job.id !== null && checkBox([job], { 'aria-label': `Select job ${job.id}` });
 
 const actions = [
-    ['redrive', 'Redrive', ['dead', 'cancelled']],
+    ['redrive', 'Redrive', ['dead', 'cancelled', 'expired']],
     ['retry', 'Retry', ['retrying']],
     ['run', 'Run', ['scheduled']],
     ['cancel', 'Cancel', queuedStates],
-    ['delete', 'Delete', [...queuedStates, 'done', 'dead', 'cancelled', 'other']],
+    ['delete', 'Delete', [...queuedStates, 'done', 'dead', 'cancelled', 'expired', 'other']],
 ];
 
 /** Also deselects the jobs that have left the page or changed their state. */

@@ -117,7 +117,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         record.update(kind=row.kind, queue=row.queue, errors=row.errors, attempts=row.attempt or 1)
         if row.state == "running":
             return record, TaskResultStatus.RUNNING
-        if row.state not in ("dead", "cancelled"):
+        if row.state not in ("dead", "cancelled", "expired"):
             return record | {"attempts": record["attempts"] - 1}, TaskResultStatus.READY
         with contextlib.suppress(NotFoundError):
             ended_at = job.status().ended_at

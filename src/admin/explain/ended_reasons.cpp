@@ -71,6 +71,15 @@ void add_kept_result(const Situation& at, Reasons& reasons, const JobResult& res
          known_facts({{"result", state}, {"error", result.error}})});
 }
 
+std::optional<Reason> cancel_or_expiry(const Situation& at) {
+    const auto state = lifecycle::stored_state(
+        at.job().state, at.job().last_error.value_or(""), at.facts.has_dead_state);
+    if (state == lifecycle::State::cancelled)
+        return Reason{"cancelled", "An operator cancelled the job."};
+    if (state != lifecycle::State::expired) return std::nullopt;
+    return Reason{"expired", "The job has expired, because no worker started it by its deadline."};
+}
+
 void add_dead(const Situation& at, Reasons& reasons, bool moved) {
     const auto& dead_letter = at.job().queue.empty() ? at.facts.dead_letter : at.job().queue;
     const auto* last = at.job().errors.empty() ? nullptr : &at.job().errors.back();
@@ -79,10 +88,10 @@ void add_dead(const Situation& at, Reasons& reasons, bool moved) {
     if (moved && !at.job().queue.empty() && (last == nullptr || last->queue.empty()))
         arguments += " --to QUEUE";
     const auto redrive = at.command(arguments, at.facts.id);
-    if (at.job().last_error == cancelled_message)
-        return reasons.push_back(
-            {"cancelled", "An operator cancelled the job.",
-             "To run it after all: " + redrive + "."});
+    if (auto reason = cancel_or_expiry(at)) {
+        reason->fix = "To run it after all: " + redrive + ".";
+        return reasons.push_back(std::move(*reason));
+    }
     std::string attempt;
     if (last != nullptr && last->attempt)
         attempt = std::to_string(*last->attempt);
@@ -134,11 +143,9 @@ bool add_finished(const Situation& at, Reasons& reasons) {
         return true;
     }
     if (at.job().state == JobState::done) {
-        const bool cancelled = at.job().last_error == cancelled_message;
-        reasons.push_back(
-            {cancelled ? "cancelled" : "done",
-             cancelled ? "An operator cancelled the job." : "The job has finished.", "",
-             known_facts({{"worker", at.job().worker.value_or("")}})});
+        reasons.push_back(cancel_or_expiry(at).value_or(Reason{
+            "done", "The job has finished.", "",
+            known_facts({{"worker", at.job().worker.value_or("")}})}));
         return true;
     }
     const bool moved = is_in_dead_letter(at);

@@ -539,6 +539,7 @@ void FactGatherer::inspect_readable_table() {
 void FactGatherer::describe_table(const Target& target) {
     const auto& table = target.table;
     facts_.strategy = table.strategy();
+    facts_.has_dead_state = table.has_dead_state();
     facts_.table_filter = table.condition();
     facts_.keeps_done_jobs = table.keeps_done_jobs();
     facts_.key_is_per_job = std::ranges::any_of(table.lock_key(), [&](const KeyPart& part) {

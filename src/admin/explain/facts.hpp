@@ -62,6 +62,7 @@ struct JobFacts {
     ClaimStrategy strategy = ClaimStrategy::lease;
     std::string table_filter = {}; // the table's `where`
     bool keeps_done_jobs = false;
+    bool has_dead_state = false;
     bool key_is_per_job = false; // the lock key contains the id
     Timestamp now = {};
 

@@ -113,7 +113,8 @@ void add_failed_parents(const Situation& at, Reasons& reasons) {
             "That parent cannot succeed any more: push both again.",
             {{is_job ? "parent" : "group", parent.name}, {"state", parent.state}}};
         if (is_job) reason.blocking_job = id_like(at.facts.id, parent.name);
-        if (is_job && (parent.state == "dead" || parent.state == "cancelled"))
+        if (is_job &&
+            (parent.state == "dead" || parent.state == "cancelled" || parent.state == "expired"))
             reason.fix = fmt::format(
                 "Find the cause with {}. Then {} revives this job too.",
                 at.command("explain", parent.name), at.command("redrive", parent.name));

@@ -66,9 +66,9 @@ function bulkButtons(filter, info) {
     return [
         filter.state === 'scheduled' && bulk('run', 'Run all early…'),
         filter.state === 'retrying' && bulk('retry', 'Retry all now…'),
-        ['dead', 'cancelled'].includes(filter.state) && bulk('redrive', 'Redrive all…'),
+        ['dead', 'cancelled', 'expired'].includes(filter.state) && bulk('redrive', 'Redrive all…'),
         queuedStates.includes(filter.state) && bulk('cancel', 'Cancel all…'),
-        ['dead', 'cancelled', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
+        ['dead', 'cancelled', 'expired', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
     ];
 }
 

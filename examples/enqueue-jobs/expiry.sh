@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# A login code that comes too late is not sent. Needs rowq on the PATH.
+set -euo pipefail
+rowq init -q
+code=$(rowq push --expires 1s 'your login code is 1234')
+rowq push -q --expires 1h 'your invoice is ready'
+
+sleep 1 # the workers are down for too long
+rowq work -q --drain --exec 'cat >>sent.txt'
+
+[ "$(cat sent.txt)" = 'your invoice is ready' ]
+rowq ls --state expired
+rowq explain "$code"

@@ -1,0 +1,39 @@
+// The jobs of an earlier version, in every state that has a special encoding, survive the upgrade.
+#include "cli/program_fixture.hpp"
+#include "support/paths.hpp"
+
+#include <sstream>
+
+namespace rowq::test { namespace {
+
+class DatabaseOfVersion010 : public CliTest {
+protected:
+    void SetUp() override {
+        CliTest::SetUp();
+        for (const auto& table : session().column(
+                 "SELECT name FROM sqlite_master WHERE type = 'table' AND name LIKE 'rowq%'"))
+            session().run("DROP TABLE " + table);
+        std::ostringstream dump;
+        dump << std::ifstream(source_folder() + "/tests/cli/data/version_0_10.sql").rdbuf();
+        session().run(dump.str());
+    }
+};
+ROWQ_CASES(DatabaseOfVersion010, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(DatabaseOfVersion010, keeps_its_waiting_cancelled_and_deferred_jobs) {
+    const auto worker = start("exec " + work(R"sh(--exec 'eval "$(cat)"' 2>log)sh"));
+    ASSERT_TRUE(eventually_logs("rowq migrate"));
+    const auto ended = run(R"sh(set -e
+        rowq migrate -q
+        rowq ls --state cancelled | grep -c '^5 '
+        rowq result --timeout 60s 8
+        touch fixed
+        { rowq event send go ''; rowq cancel 6; rowq redrive 2 5; } >/dev/null
+        rowq result --timeout 60s --raw 1 4 5 7)sh");
+    EXPECT_EQ(ended.out, "1\ncleanup\nfirst\ndependent\nredriven\ndeferred\n") << ended.err;
+    EXPECT_TRUE(eventually([&] { return run("rowq result 3").out == "revived\n"; }));
+}
+
+}} // namespace rowq::test

@@ -78,8 +78,7 @@ double saturation(
     for (int i = 0; i < brokers; ++i) {
         auto& broker = all.emplace_back(url_of(*database), rowq::BrokerOptions().observer(errors));
         broker.subscribe(table_for(strategy, limit.per_partition_key), "q", handler)
-            .workers(options.workers.front())
-            .order(limit.per_partition_key ? rowq::Ordering::none : rowq::Ordering::key_local);
+            .workers(options.workers.front());
         broker.start();
     }
     from = SteadyClock::now() + 1s; // after the burst and the first connections

@@ -74,7 +74,7 @@ std::vector<Workload> all_workloads() {
          "its start page every 2 s, through its cache."},
         {"F1",
          fair_keys,
-         "fair() on the table of `rowq init --with partition-key`. In F1 to F8, a relay adds 2 ms to each round trip, except on SQLite. In F1 to F4 there are 64 workers and a 20 ms handler.",
+         "fair() on the table of `rowq init --with key-index`. In F1 to F8, a relay adds 2 ms to each round trip, except on SQLite. In F1 to F4 there are 64 workers and a 20 ms handler.",
          all_servers(),
          {lease, row_lock}},
         {"F2", fair_keys_beside_delayed_ones,

@@ -11,8 +11,8 @@ namespace rowq::relay {
 namespace {
 
 Ordering default_order(const AnyTable& table) {
-    const bool is_open = table.order() == Ordering::key_local;
-    return is_open && table.has(Role::partition_key) ? Ordering::key : table.order();
+    const bool has_keys = table.has(Role::partition_key) && !table.is_optional(Role::partition_key);
+    return has_keys && !table.has_order() ? Ordering::key : table.order();
 }
 
 std::string column_named(const AnyTable& table, std::string_view name) {

@@ -56,8 +56,8 @@ FeatureResult run_feature(const WorkloadCase& run, const Feature& feature) {
     const auto jobs = static_cast<long long>(5'000 * (warm_up + run.options.duration).count());
     const auto database = make_database(run.server);
     Broker console(url_of(*database));
-    const auto table = create_standard_table(
-        console, {.name = "jobs", .claim = run.strategy, .partition_key = true});
+    const auto table =
+        create_standard_table(console, {.name = "jobs", .claim = run.strategy, .key_index = true});
     migrate(console, {.table = "jobs"});
     if (feature.delayed_keys > 0)
         insert_keyed_jobs(*database, feature.delayed_keys, "i + 1000", far_future);

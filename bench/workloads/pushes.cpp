@@ -26,9 +26,7 @@ double push_rate(const WorkloadCase& run, PushBy method, int threads, int batch)
     if (run.server != Server::sqlite) relay.emplace(*database, 2ms);
     const auto url = relay ? relay->url() : url_of(*database);
     Broker broker(url);
-    const auto table = create_standard_table(
-        broker,
-        {.name = "jobs", .partition_key = true, .unique_keys = method == PushBy::unique_keys});
+    const auto table = create_standard_table(broker, {.name = "jobs", .key_index = true});
     Publisher<std::string> publisher(broker, table, "default");
     Stopwatch watch({.jobs = 100'000'000, .duration = run.options.duration, .warm_up = 500ms});
     std::atomic<long long> keys = 0;

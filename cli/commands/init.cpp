@@ -24,15 +24,14 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     auto options = command.claim.for_table(globals.table);
     options.trigger = with("trigger");
     options.done_jobs = with("done-jobs");
-    options.partition_key = with("partition-key");
-    options.unique_keys = with("unique-keys");
+    options.key_index = with("key-index");
     options.distributed = with("distributed");
     if (options.distributed && options.claim != ClaimStrategy::lease)
         throw UsageError(
             "--with distributed needs the lease strategy: leave --claim and --lock-key out");
     if (options.distributed &&
-        (options.trigger || options.unique_keys || options.order != Ordering::key_local))
-        throw UsageError("--with distributed excludes --order, trigger and unique-keys");
+        (options.trigger || options.order.value_or(Ordering::none) != Ordering::none))
+        throw UsageError("--with distributed excludes --order and trigger");
     if (database_info(globals.db).driver == DatabaseInfo::Driver::postgres) return options;
     if (options.trigger)
         throw UsageError(
@@ -42,17 +41,19 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     return options;
 }
 
-void report_init(const GlobalOptions& globals, const std::vector<std::string>& upgrades) {
-    if (globals.json) {
-        nlohmann::json object{{"table", globals.table}, {"database", database_name(globals)}};
-        if (!upgrades.empty()) object["upgrade_sql"] = upgrades;
-        return print_json(object);
-    }
-    if (globals.quiet) return;
-    print_line(fmt::format("{} is ready in {}", globals.table, database_name(globals)));
-    if (upgrades.empty()) return;
-    print_line("The table works as it is. To use job kinds, add their column:");
-    print_ddl(globals, upgrades);
+void report_init(const GlobalOptions& globals) {
+    if (globals.json)
+        return print_json({{"table", globals.table}, {"database", database_name(globals)}});
+    if (!globals.quiet)
+        print_line(fmt::format("{} is ready in {}", globals.table, database_name(globals)));
+}
+
+std::string removed_feature_hint(const std::string& feature) {
+    if (feature == "unique-keys")
+        return "every standard table has unique keys now: leave unique-keys out";
+    if (feature == "partition-key")
+        return "every standard table has a partition key now: for its index, write key-index";
+    return {};
 }
 
 void run(const GlobalOptions& globals, const InitCommand& command) {
@@ -66,7 +67,8 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
         for (const auto* part : {&sql.control_tables, &sql.table, &sql.registration})
             print_ddl(globals, *part);
     } else {
-        report_init(globals, init_standard_table(broker, options, command.ddl.lock_timeout));
+        init_standard_table(broker, options, command.ddl.lock_timeout);
+        report_init(globals);
     }
     flush_output();
 }
@@ -75,23 +77,22 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
 
 void add_init(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<InitCommand>();
-    auto* init =
-        app.add_subcommand("init", "Create and register the standard table; safe to repeat");
+    auto* init = app.add_subcommand(
+        "init", "Create or upgrade the standard table, and register it; safe to repeat");
     init->footer(
-        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --with done-jobs,unique-keys --print");
+        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --with done-jobs,key-index --print");
     command->claim.add_to(*init, "Claim strategy. Default: lease");
     init->add_option(
             "--with", command->features,
             "Optional features, separated by commas.\n"
             "done-jobs: keep finished jobs until they are purged.\n"
-            "partition-key: an indexed column that names each job's tenant.\n"
-            "unique-keys: unique jobs; can be added to an existing table.\n"
+            "key-index: speeds up fairness and limits per key; can be added later.\n"
             "trigger: on PostgreSQL, wake workers when any program inserts a job.\n"
             "distributed: on Citus, spread each queue over the data nodes")
         ->delimiter(',')
         ->allow_extra_args(false)
-        ->check(
-            CLI::IsMember({"done-jobs", "partition-key", "unique-keys", "trigger", "distributed"}));
+        ->check(removed_feature_hint)
+        ->check(CLI::IsMember({"done-jobs", "key-index", "trigger", "distributed"}));
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

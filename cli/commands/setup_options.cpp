@@ -21,9 +21,12 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command
         .add_option(
             "--order", order_,
-            "Make all workers run the jobs of each partition key or queue one at a time, in order")
+            "Make all workers run the jobs of each partition key or queue one at a time, in order.\n"
+            "none records that they may run side by side")
+        ->check([](const std::string& name) { return std::string(removed_ordering_hint(name)); })
         ->check(CLI::IsMember(
-            {"key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead", "queue-relaxed"}));
+            {"none", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
+             "queue-relaxed"}));
 }
 
 StandardTableOptions ClaimOptions::for_table(const std::string& table) const {
@@ -35,7 +38,7 @@ StandardTableOptions ClaimOptions::for_table(const std::string& table) const {
     if (lock_key_ && !advisory)
         throw UsageError(
             "--lock-key: only the advisory strategy has a lock key; add --claim advisory");
-    if (order_ && advisory)
+    if (order_.value_or("none") != "none" && advisory)
         throw UsageError(
             "--order: the advisory strategy keeps no order; use --claim lease or --claim row-lock");
     return options;

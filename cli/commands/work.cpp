@@ -146,8 +146,9 @@ void add_order_options(CLI::App& work, Config::Subscription& options, const char
         work, "--order", options.order,
         fmt::format("Which jobs run one after another. Default: {}", default_order).c_str(),
         parse_ordering)
+        ->check([](const std::string& name) { return std::string(removed_ordering_hint(name)); })
         ->check(CLI::IsMember(
-            {"none", "key-local", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
+            {"none", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
              "queue-relaxed"}));
     work.add_flag(
             "--all-queues", options.all_queues,

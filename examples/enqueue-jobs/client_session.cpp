@@ -48,7 +48,7 @@ private:
 int main() {
     using namespace std::chrono_literals;
     rowq::Broker broker{support::url};
-    const auto jobs = rowq::create_standard_table(broker, {.unique_keys = true});
+    const auto jobs = rowq::create_standard_table(broker);
     rowq::Publisher<std::string> mail{broker, jobs, "mail"};
 
     sqlite3* db = nullptr;

@@ -7,7 +7,7 @@
 int main() {
     using namespace std::chrono_literals;
     rowq::Broker broker{support::url};
-    const auto jobs = rowq::create_standard_table(broker, {.name = "jobs", .unique_keys = true});
+    const auto jobs = rowq::create_standard_table(broker, {.name = "jobs"});
 
     rowq::Publisher<std::string> mail{broker, jobs, "mail"};
     const auto first = mail.push_unique("digest-ada", "ada", {.window = 24h});

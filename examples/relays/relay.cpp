@@ -30,8 +30,7 @@ int main() {
     const auto order = rowq::Ordering::key;
     rowq::Broker shop{support::url}, billing{support::url};
     const auto outbox = rowq::create_standard_table(shop, {.name = "outbox", .order = order});
-    const auto inbox = rowq::create_standard_table(
-        billing, {.name = "inbox", .order = order, .unique_keys = true});
+    const auto inbox = rowq::create_standard_table(billing, {.name = "inbox", .order = order});
     rowq::Publisher<std::string> events{shop, outbox, "orders"}, received{billing, inbox, "orders"};
 
     events.push_many({"placed", "paid"}, {.partition_key = "order-17"});

@@ -73,7 +73,20 @@ public:
     [[nodiscard]] std::string_view where() const noexcept { return description_.filter.view(); }
 
     /// Returns the value of Table::order().
-    [[nodiscard]] Ordering order() const noexcept { return description_.order; }
+    [[nodiscard]] Ordering order() const noexcept {
+        return description_.order.value_or(Ordering::none);
+    }
+
+    /// True if Table::order() was called, even with Ordering::none.
+    [[nodiscard]] bool has_order() const noexcept { return description_.order.has_value(); }
+
+    /// True if the role is one that every standard table offers, whether or not its jobs use it.
+    [[nodiscard]] bool is_optional(Role role) const noexcept {
+        for (std::size_t i = 0; i < description_.count; ++i) {
+            if (description_.columns[i].role == role) return description_.columns[i].may_be_missing;
+        }
+        return false;
+    }
 
     /// True if a job can be marked as dead in place, by `failed_at` or a dead status.
     [[nodiscard]] bool has_dead_state() const;

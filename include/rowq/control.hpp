@@ -54,9 +54,11 @@ ROWQ_API MigrateResult migrate(Broker& broker, const MigrateOptions& options = {
 
 /// The settings on which all workers of a table must agree.
 struct Registration {
-    std::string claim;                  ///< "lease", "row-lock" or "advisory"
-    std::string lock_key = {};          ///< the template; empty unless `claim` is "advisory"
-    std::optional<Ordering> order = {}; ///< empty if no FIFO groups are required
+    std::string claim;         ///< "lease", "row-lock" or "advisory"
+    std::string lock_key = {}; ///< the template; empty unless `claim` is "advisory"
+    /// Empty if no FIFO groups are required. register_table() also takes Ordering::none, which makes
+    /// the choice that Table::partition_key() asks for, on behalf of all workers.
+    std::optional<Ordering> order = {};
 
     /// Compares all members.
     bool operator==(const Registration&) const = default;

@@ -232,7 +232,7 @@ struct WorkerSubscription {
     std::size_t workers = 0; ///< how many handlers may run at once
     std::size_t busy = 0;    ///< how many of them cannot take a job now
     bool paused = false;     ///< has seen a pause and claims nothing
-    Ordering order = Ordering::key_local; ///< the order that is in effect
+    Ordering order = Ordering::none;      ///< the order that is in effect
     std::string dead_letter = {};         ///< see Subscription::dead_letter()
     std::string filter = {};              ///< the SQL conditions that its jobs must meet, if any
     std::string error = {};               ///< why its last claim failed; empty if it succeeded
@@ -265,6 +265,8 @@ struct WorkerInfo {
     std::vector<WorkerProblem> problems = {}; ///< at most 100
     /// Its next heartbeat is overdue: the process has died or is suspended, or cannot write.
     bool unresponsive = false;
+    /// Workers can share a table only if this is equal. It is 1 up to rowq 0.10.
+    int data_format = 1;
 };
 
 /// A pause that is in effect.

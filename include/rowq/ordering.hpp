@@ -11,13 +11,10 @@ namespace rowq {
 
 /// The order in which jobs run. See Table::order().
 ///
-/// Except with `none` and `key_local`, each partition key or queue is a FIFO group: its jobs run one
+/// Except with `none`, each partition key or queue is a FIFO group: its jobs run one
 /// at a time, across all processes. That needs leases or row locks, and for keys a NOT NULL column.
 enum class Ordering : std::uint8_t {
-    none, ///< jobs run side by side, even with the same partition key
-    /// The default. One subscription runs the jobs of a partition key one at a time. It is the same
-    /// as `none` for jobs without a key, and with Subscription::fair().
-    key_local,
+    none, ///< the default: jobs run side by side, even with the same partition key
     /// Each partition key's jobs run in the order of Table::order_by(), or else of their ids.
     /// Priorities are ignored. A job that is scheduled or retrying holds up the later ones. So does
     /// a dead one, until it is redriven or deleted.
@@ -44,5 +41,8 @@ enum class Ordering : std::uint8_t {
 
 /// The inverse of to_string(). Returns std::nullopt for any other text.
 [[nodiscard]] ROWQ_API std::optional<Ordering> parse_ordering(std::string_view name) noexcept;
+
+/// Explains what replaces an order that only earlier versions had. Empty for any other name.
+[[nodiscard]] ROWQ_API std::string_view removed_ordering_hint(std::string_view name) noexcept;
 
 } // namespace rowq

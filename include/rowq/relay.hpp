@@ -133,6 +133,7 @@ struct Options {
     /// default is `outbox.event.{aggregatetype}`.
     std::string topic = {};
     /// Default: the table's order if it has one, or else Ordering::key if it has a partition key.
+    /// The standard table's key counts only if the table was created with order by key.
     std::optional<Ordering> order = {};
 };
 

@@ -24,28 +24,27 @@ struct StandardTableOptions {
     /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
     /// table is registered; see docs/claiming/keys.md.
     std::string lock_key = {};
-    /// See Table::order(). Order by key adds a `partition_key` column that every push must fill.
-    Ordering order = Ordering::key_local;
-    /// Adds an indexed `partition_key` column that may be NULL, for Subscription::fair() and limits
-    /// per key.
-    bool partition_key = false;
+    /// See Table::order(). With order by key, every push must have a partition key. Default: none.
+    /// A table that had its `partition_key` column in rowq 0.10 needs an explicit choice.
+    std::optional<Ordering> order = {};
+    /// Adds the index that keeps Subscription::fair() and limits per key fast with a large backlog,
+    /// also to an existing table, which is then upgraded as by init_standard_table(). Off by
+    /// default, because jobs without a key pay for it too.
+    bool key_index = false;
     bool done_jobs = false; ///< adds `processed_at`, so that an ack keeps the row
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
     /// Has Citus distribute the table; see docs/databases/citus.md. Needs the lease strategy. Not
-    /// with FIFO groups or `trigger`.
+    /// with FIFO groups or `trigger`. Such a table has no unique keys.
     bool distributed = false;
-    /// Adds the columns and the index for Publisher::push_unique(), also to an existing table. Not
-    /// with `distributed`.
-    bool unique_keys = false;
 };
 
 /// Describes the standard table, without connecting. Thread safe.
 ///
 /// Use it if a deployment step creates the table. Jobs have a queue, a kind, a priority, a due time, an
-/// attempt count, headers, a failure history, a dead state and a text payload. A table that
-/// lacks the `kind` column works too, without kinds.
+/// attempt count, headers, a failure history, a dead state, a partition key, a unique key and a text
+/// payload. An older table that lacks kinds or either key works too, without that feature.
 ///
 /// @param options Must be those with which the table was created. In particular, workers that omit
 ///   `done_jobs` would run finished jobs again.
@@ -58,8 +57,8 @@ struct StandardTableOptions {
 /// it is safe when several processes call it at once, and only reads if everything is in place.
 /// After a failure or a crash, the next call completes the work.
 ///
-/// An existing table keeps its columns and rows. If it has `processed_at`, `partition_key` or
-/// unique keys, so does the description, even if the options omit them.
+/// An existing table keeps its columns and rows. The description has the columns that the table has,
+/// even if the options omit them. init_standard_table() adds those of newer versions.
 ///
 /// A name without a schema refers to the table that the search path finds, if there is one. The
 /// observer gets a warning if that table hides another, or if anonymous users can write the tables.
@@ -81,12 +80,12 @@ ROWQ_API Table<void> create_standard_table(
     Broker& broker, const StandardTableOptions& options = {},
     std::chrono::milliseconds lock_timeout = default_lock_timeout);
 
-/// Like create_standard_table(), for a deployment step such as `rowq init`. It always runs the DDL,
-/// so an existing table also gets a missing trigger or index. On PostgreSQL that waits for writers.
+/// Like create_standard_table(), for a deployment step such as `rowq init`. It also brings an
+/// existing table up to date: it adds missing columns, indexes and the trigger.
 ///
-/// @return The statements that add the `kind` column to an older table. rowq does not run them,
-///   because the table works without it. Empty if nothing is missing.
-ROWQ_API std::vector<std::string> init_standard_table(
+/// The table may be in use; docs/project/upgrade.md says how long its writers wait. Each index must
+/// be built within the broker's statement timeout. Restart the workers before using a new column.
+ROWQ_API void init_standard_table(
     Broker& broker, const StandardTableOptions& options = {},
     std::chrono::milliseconds lock_timeout = default_lock_timeout);
 

@@ -300,8 +300,7 @@ public:
     }
 
     /// Claims from the partition keys (tenants) that have due jobs in turn, so that the backlog of
-    /// one does not delay the others. It turns Ordering::key_local into Ordering::none.
-    /// Default: off.
+    /// one does not delay the others. Default: off.
     ///
     /// Priorities and due times order the jobs within each key. Jobs whose key is NULL count as one
     /// key. A batch holds the jobs of one key. Requires a `partition_key` column, and warns at

@@ -136,7 +136,7 @@ constexpr void set_isolation(Description& d, Isolation level) {
 
 constexpr void set_lock_key(Description& d, std::string_view text) {
     const std::string_view table = d.table.view();
-    if (groups_by_queue(d.order)) reject_table(table, "", text, fifo_with_key);
+    if (d.order && groups_by_queue(*d.order)) reject_table(table, "", text, fifo_with_key);
     if (text.empty()) reject_table(table, "", text, "a lock key cannot be empty");
     if (d.lock_key.size > 0) reject_table(table, "", text, "the lock key is given twice");
     if (!d.lock_key.fits(text))
@@ -269,7 +269,8 @@ public:
 
     /// Sets which jobs run one after another. All subscriptions to a queue must use the same order,
     /// which register_table() enforces for FIFO groups. The last call counts.
-    /// @param ordering For order by queue, call queue() first. Default: Ordering::key_local.
+    /// @param ordering For order by queue, call queue() first. Default: Ordering::none, but see
+    ///   partition_key().
     [[nodiscard]] constexpr Table order(Ordering ordering) const {
         Table next = *this;
         detail::set_order(next.description_, ordering);
@@ -473,12 +474,14 @@ public:
         return next;
     }
 
-    /// Sets the partition key column. Within one broker's subscription, jobs with equal keys run
-    /// one at a time in claim order, while different keys run in parallel.
-    /// order() chooses another order.
+    /// Sets the partition key column, which names each job's tenant or entity for order by key,
+    /// fairness and limits per key.
     ///
-    /// Keys of any type are compared as text. A job with a NULL key waits for no other job. In row
-    /// mode, also pass the member. With order by queue, the key serves only limits and handlers.
+    /// Also say whether the jobs of a key may overlap: with order(), Subscription::order(),
+    /// Subscription::fair() or register_table(). Otherwise Broker::start() throws `invalid_config`.
+    ///
+    /// Keys of any type are compared as text. In row mode, also pass the member.
+    /// With order by queue, the key serves only limits and handlers.
     [[nodiscard]] constexpr Table partition_key(std::string_view column) const {
         static_assert(
             !row_mode,

@@ -34,9 +34,7 @@ Config config_or_default(const std::string& file) {
 
 Engine::Engine(
     std::string url, const std::string& table, const std::string& config, bool is_temporary)
-    : url_(std::move(url)),
-      config_(config_or_default(config)),
-      shape_{.name = table, .partition_key = true, .unique_keys = true} {
+    : url_(std::move(url)), config_(config_or_default(config)), shape_{.name = table} {
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();

@@ -255,8 +255,7 @@ class App:
     def _open(self, engine: _native.Engine) -> None:
         if not engine.open(self._create_tables):
             raise SchemaError(
-                f"there is no table {self._table}: "
-                f'run "rowq init --table {self._table} --with partition-key,unique-keys"'
+                f'there is no table {self._table}: run "rowq init --table {self._table}"'
             )
 
     def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:

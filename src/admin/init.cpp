@@ -2,14 +2,13 @@
 
 #include "admin/doctor/doctor.hpp"
 #include "admin/source.hpp"
-#include "claim/open_queue.hpp"
+#include "admin/table_upgrade.hpp"
+#include "control/data_format.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
 #include "control/schema.hpp"
 #include "db/sqlite/url.hpp"
-#include "preflight/topology.hpp"
 #include "sql/recommended_indexes.hpp"
-#include "sql/unique_keys.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/database.hpp>
@@ -26,31 +25,6 @@ namespace rowq::detail::admin {
 
 namespace {
 
-// Another process may be adding the same indexes or columns.
-void add_missing(control::Schema& schema, const std::vector<std::string>& statements) {
-    for (const auto& statement : statements) {
-        try {
-            schema.write(statement);
-        } catch (const Error& error) {
-            const bool has_column = error.sqlstate() == "42701" || error.sqlstate() == "42S21" ||
-                                    error.server_text().starts_with("duplicate column");
-            if (error.cause() != ErrorCause::duplicate && !has_column) throw;
-        }
-    }
-}
-
-bool has_unique_keys(db::Database& database, const sql::TableSql& t) {
-    return sql::find_unique_index(t) != nullptr && !preflight::cluster_index_ddl(database, t);
-}
-
-void add_unique_keys(db::Database& database, control::Schema& schema, const TableSpec& table) {
-    const auto& dialect = sql::dialect_for(database.kind());
-    add_missing(schema, sql::unique_key_ddl({dialect, table, schema.job_table_catalog()}));
-    if (const auto ddl =
-            preflight::cluster_index_ddl(database, {dialect, table, schema.job_table_catalog()}))
-        add_missing(schema, {*ddl});
-}
-
 void require_key_column(const sql::Catalog& catalog, std::string_view table, Ordering order) {
     const auto* key = catalog.find("partition_key");
     if (!groups_by_key(order) || (key != nullptr && !key->nullable)) return;
@@ -62,15 +36,15 @@ void require_key_column(const sql::Catalog& catalog, std::string_view table, Ord
 
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 // Returns the options that match the table.
-sql::InitOptions check_created(db::Database& database, sql::InitOptions options) {
-    options.unique_keys = false; // init() adds them
+sql::InitOptions check_created(db::Database& database, const sql::InitOptions& options) {
     const TableSpec table(sql::init_description(options));
     const auto catalog = read_columns(database, table);
     const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
     auto existing = sql::with_existing_columns(options, catalog);
     std::string difference;
     for (const auto& column : table.columns()) {
-        if (!has(column.name) && std::ranges::count(existing.omitted_roles, column.role) == 0)
+        if (!has(column.name) && !column.may_be_missing &&
+            std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
     if (options.bucket && !existing.bucket) difference = "it is not a distributed table";
@@ -105,16 +79,15 @@ bool init(
     const auto catalog = schema.job_table_catalog();
     const auto adapted = sql::with_existing_columns(options, catalog);
     const TableSpec table = sql::indexed_init_table(dialect, adapted);
-    if (!catalog.columns.empty()) require_key_column(catalog, options.table, options.order);
+    if (!catalog.columns.empty()) require_key_column(catalog, options.table, options.ordering());
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
-    // On MySQL the indexes are part of CREATE TABLE, which does nothing if the table exists.
-    if ((table.fifo() || table.keyed()) &&
-        !sql::index_advice(dialect, table, schema.job_table_catalog()).empty())
-        add_missing(schema, sql::required_indexes_ddl(dialect, table));
-    if (options.unique_keys && !table.bucketed())
-        add_unique_keys(database, schema, TableSpec(sql::init_description(adapted)));
+    TableUpgrade upgrade(database, options, lock_timeout);
+    if (adapted.exists)
+        upgrade.add_indexes();
+    else
+        upgrade.adapt_to_cluster();
     return catalog.columns.empty();
 }
 
@@ -130,10 +103,7 @@ bool is_initialized(
     const auto registered = control::look_up_registration(schema).registration;
     return registered ==
                control::registration_of(control::with_registered_key(table, registered)) &&
-           sql::index_advice(dialect, table, catalog).empty() &&
-           (!options.unique_keys ||
-            has_unique_keys(
-                database, {dialect, TableSpec(sql::init_description(options)), catalog}));
+           sql::index_advice(dialect, table, catalog).empty();
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is
@@ -157,11 +127,26 @@ InitResult finish_init(
             control::register_table(schema, TableSpec(sql::init_description(options)));
         }
     } catch (const Error& error) {
-        if (error.cause() != ErrorCause::permission_denied || has_groups(options.order)) throw;
+        if (error.cause() != ErrorCause::permission_denied || has_groups(options.ordering())) throw;
         result.warning = fmt::format(
             "cannot register the table, so give all workers the same settings: {}", error.what());
     }
     return result;
+}
+
+sql::InitOptions upgrade_table(
+    db::Database& database, const sql::InitOptions& options,
+    std::chrono::milliseconds lock_timeout) {
+    control::Schema schema(database, options.table, lock_timeout);
+    // A table without keys has no order to lose. Once it has the column, nothing else shows that.
+    if (schema.job_table_catalog().find("partition_key") == nullptr &&
+        control::look_up_registration(schema).registration)
+        schema.write(schema.statements().register_no_order());
+    TableUpgrade upgrade(database, options, lock_timeout);
+    upgrade.add_columns();
+    upgrade.add_indexes();
+    upgrade.adapt_to_cluster();
+    return check_created(database, options);
 }
 
 } // namespace rowq::detail::admin
@@ -173,6 +158,7 @@ namespace {
 
 // The table description itself rejects the other combinations that are invalid.
 detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
+    const Ordering order = options.order.value_or(Ordering::none);
     const auto require = [&](bool condition, const char* rule) {
         if (!condition) throw Error(ErrorCode::invalid_config, rule).at(options.name, "");
     };
@@ -180,13 +166,12 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         options.lock_key.empty() || options.claim == ClaimStrategy::advisory,
         "only the advisory strategy has a lock key: set claim to ClaimStrategy::advisory");
     require(
-        options.claim != ClaimStrategy::advisory || !groups_by_key(options.order),
+        options.claim != ClaimStrategy::advisory || !groups_by_key(order),
         "the advisory strategy keeps no order: choose leases or row locks");
     require(
-        !options.distributed ||
-            (options.claim == ClaimStrategy::lease && !detail::has_groups(options.order) &&
-             !options.trigger && !options.unique_keys),
-        "a distributed table needs the lease strategy, and can have no FIFO groups, trigger or unique_keys");
+        !options.distributed || (options.claim == ClaimStrategy::lease &&
+                                 !detail::has_groups(order) && !options.trigger),
+        "a distributed table needs the lease strategy, and can have no FIFO groups or trigger");
     return {
         .table = options.name,
         .strategy = options.claim,
@@ -194,10 +179,9 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .notify_trigger = options.trigger,
         .done_jobs = options.done_jobs,
         .order = options.order,
-        .partition_key = options.partition_key,
+        .key_index = options.key_index,
         .bucket = options.distributed,
-        .distributed = options.distributed,
-        .unique_keys = options.unique_keys};
+        .distributed = options.distributed};
 }
 
 Table<void> table_of(const detail::sql::InitOptions& options) {
@@ -223,7 +207,7 @@ void warn_about_setup(Broker& broker, const std::string& table) {
 // Returns the options that describe the table as it is.
 detail::sql::InitOptions set_up_table(
     Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout,
-    bool repeats_ddl) {
+    bool upgrades) {
     const auto wanted = to_init_options(options);
     static_cast<void>(detail::sql::init_description(wanted)); // validates before connecting
     const auto database = detail::database_of(broker).lock();
@@ -232,12 +216,13 @@ detail::sql::InitOptions set_up_table(
             .at(options.name, "");
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
     const bool is_new =
-        (repeats_ddl || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
+        (upgrades || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
         detail::admin::init(*database, wanted, lock_timeout);
     const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
     if (!result.warning.empty()) warn_about_table(broker, options.name, result.warning);
     warn_about_setup(broker, options.name);
-    return result.existing;
+    if (is_new || !(upgrades || options.key_index)) return result.existing;
+    return detail::admin::upgrade_table(*database, wanted, lock_timeout);
 }
 
 // The broker owns the database, and outlives the call that uses the result.
@@ -258,12 +243,9 @@ Table<void> create_standard_table(
     return table_of(set_up_table(broker, options, lock_timeout, false));
 }
 
-std::vector<std::string> init_standard_table(
+void init_standard_table(
     Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout) {
-    const auto existing = set_up_table(broker, options, lock_timeout, true);
-    if (std::ranges::count(existing.omitted_roles, Role::kind) == 0) return {};
-    const auto& dialect = detail::sql::dialect_for(detail::database_of(broker).lock()->kind());
-    return {detail::sql::add_kind_column_ddl(dialect, options.name)};
+    set_up_table(broker, options, lock_timeout, true);
 }
 
 StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& options) {
@@ -273,15 +255,15 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
     const auto settings =
         detail::control::registration_of(detail::TableSpec(detail::sql::init_description(wanted)));
     StandardTableSql sql{
-        detail::control::migration_sql(schema),
-        control.dialect().init_ddl(wanted),
-        {control.insert_registration(settings, false)}};
+        detail::control::migration_sql(schema), control.dialect().init_ddl(wanted),
+        control.write_registration(settings, false)};
     sql.control_tables.push_back(control.delete_registration_if_dropped());
     std::ranges::move(
         control.delete_workflows_if_dropped(), std::back_inserter(sql.control_tables));
     if (options.claim == ClaimStrategy::advisory && options.lock_key.empty())
         sql.control_tables.push_back(control.insert_own_lock_key_if_new());
-    if (options.unique_keys) sql.registration.push_back(control.register_unique_keys());
+    sql.registration.push_back(control.mark_registration());
+    if (options.order == Ordering::none) sql.registration.push_back(control.register_no_order());
     return sql;
 }
 
@@ -307,7 +289,7 @@ std::optional<Table<void>> open_standard_table(
     if (registered && strategy && (has_lease || strategy != ClaimStrategy::lease)) {
         options.strategy = *strategy;
         options.lock_key = registered->lock_key;
-        options.order = registered->order.value_or(options.order);
+        options.order = registered->order;
     } else if (has_lease) {
         options.strategy = ClaimStrategy::lease;
     }
@@ -323,7 +305,7 @@ std::optional<Table<void>> open_standard_table(
     if (!lock_key.empty()) {
         options.strategy = ClaimStrategy::advisory;
         options.lock_key = lock_key;
-        options.order = Ordering::key_local;
+        options.order.reset();
     }
     return table_of(detail::sql::with_existing_columns(options, catalog));
 }
@@ -361,12 +343,16 @@ std::vector<std::vector<Value>> run_sql(Broker& broker, const std::string& state
 MigrateResult migrate(Broker& broker, const MigrateOptions& options) {
     auto schema = control_schema(broker, options.table, options.lock_timeout);
     auto result = detail::control::migrate(schema);
+    detail::control::shut_out_old_versions(schema);
     warn_about_setup(broker, options.table);
     return result;
 }
 
 std::vector<std::string> migration_sql(Broker& broker, const MigrateOptions& options) {
-    return detail::control::migration_sql(control_schema(broker, options.table));
+    const auto schema = control_schema(broker, options.table);
+    auto all = detail::control::migration_sql(schema);
+    std::ranges::move(schema.statements().mark_all_tables(), std::back_inserter(all));
+    return all;
 }
 
 void register_table(Broker& broker, const AnyTable& table, const RegisterOptions& options) {
@@ -384,11 +370,9 @@ void register_table(
             ErrorCode::invalid_config, "the claim strategy must be lease, row-lock or advisory")
             .at(table, "");
     auto schema = control_schema(broker, table);
-    StandardTableOptions like{
-        std::string(table), *claim, settings.lock_key,
-        settings.order.value_or(Ordering::key_local)};
-    if (const auto catalog = schema.job_table_catalog(); detail::claim::is_standard_table(catalog))
-        detail::admin::require_key_column(catalog, table, like.order);
+    StandardTableOptions like{std::string(table), *claim, settings.lock_key, settings.order};
+    if (const auto catalog = schema.job_table_catalog(); detail::is_standard_table(catalog))
+        detail::admin::require_key_column(catalog, table, like.order.value_or(Ordering::none));
     // Replacing a registration requires that the table's workers have been stopped.
     if (claim == ClaimStrategy::advisory && like.lock_key.empty())
         like.lock_key = detail::control::default_lock_key(schema, options.replace);

@@ -32,4 +32,10 @@ struct InitResult {
     db::Database& database, const sql::InitOptions& options, bool is_new,
     std::chrono::milliseconds lock_timeout);
 
+// Follows finish_init(), if the table's owner has asked for it: adds the columns and indexes that an
+// older table lacks. Returns the options that describe the table then.
+[[nodiscard]] sql::InitOptions upgrade_table(
+    db::Database& database, const sql::InitOptions& options,
+    std::chrono::milliseconds lock_timeout);
+
 } // namespace rowq::detail::admin

@@ -111,13 +111,13 @@ sql::Catalog require_table(db::Database& database, const TableSpec& table) {
 
 sql::Catalog checked_columns(db::Database& database, TableSpec table) {
     auto catalog = require_table(database, table);
-    table.omit_missing_columns(catalog);
+    table.match_columns(catalog);
     check_described_columns(sql::dialect_for(database.kind()), table, catalog);
     return catalog;
 }
 
 TableSpec checked_table(const sql::Dialect& dialect, TableSpec table, const sql::Catalog& catalog) {
-    table.omit_missing_columns(catalog);
+    table.match_columns(catalog);
     // A subscription's custom fetch may take the payload from another table.
     if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();

@@ -178,12 +178,7 @@ struct Admission::Draft {
 class Admission::KeyTurns {
 public:
     KeyTurns(Admission& owner, Draft& draft, ClaimRequest request)
-        : owner_(owner), draft_(draft), request_(std::move(request)) {
-        // The keys are chosen here, so their statements need no list of those to skip.
-        request_.scope.excluded_keys.clear();
-        for (const Id& key : draft.asked.exclusions.keys)
-            busy_.insert(folded(std::get<std::string>(key)));
-    }
+        : owner_(owner), draft_(draft), request_(std::move(request)) {}
 
     // The result is empty only after all keys were tried, because the subscription then idles.
     ClaimResult claim() && {
@@ -212,7 +207,7 @@ private:
         const std::lock_guard lock(owner_.search_mutex_);
         take_turns(); // another claim may have searched in the meantime
         if (!wants_jobs()) return;
-        auto front = due_keys().at_front(draft_.request.scope, request_.scope.bucket);
+        auto front = due_keys().at_front(request_.scope);
         searched_all_ = front.is_last;
         add(front);
         if (searched_all_) return take_turns();
@@ -242,10 +237,8 @@ private:
     void take_turns() {
         const bool batches = owner_.queue_.batch > 1;
         while (wants_jobs()) {
-            auto shares = with_turns([&](auto& turns) {
-                return turns.take(
-                    batches ? 1 : request_.limit, owner_.queue_.table.serializes_keys());
-            });
+            auto shares =
+                with_turns([&](auto& turns) { return turns.take(batches ? 1 : request_.limit); });
             if (shares.empty()) return;
             if (batches) shares.front().limit = request_.limit;
             claim_shares(shares);
@@ -253,12 +246,8 @@ private:
     }
 
     void claim_shares(std::vector<claim::KeyShare>& shares) {
-        drop_if(shares, [&](const claim::KeyShare& share) {
-            const auto text = busy_.empty() ? std::nullopt : as_text(share.key);
-            return text && busy_.contains(folded(*text));
-        });
         const auto reservation_of = reserve(shares);
-        drop_if(shares, [](const claim::KeyShare& share) { return share.limit == 0; });
+        drop_empty(shares);
         if (shares.empty()) return;
         try {
             append(claimed_, owner_.strategy_.claim_keys(request_, shares));
@@ -319,11 +308,10 @@ private:
     }
 
     // Ends the turns of keys that may not start a job now. A later search finds them again.
-    template <class Predicate>
-    void drop_if(std::vector<claim::KeyShare>& shares, const Predicate& is_blocked) {
+    void drop_empty(std::vector<claim::KeyShare>& shares) {
         const std::lock_guard lock(owner_.mutex_);
         claimed_.blocked |= 0 < std::erase_if(shares, [&](const claim::KeyShare& share) {
-                                if (!is_blocked(share)) return false;
+                                if (share.limit > 0) return false;
                                 owner_.turns_.remove(share.key);
                                 exhausted_.insert(share.key);
                                 return true;
@@ -333,7 +321,6 @@ private:
     Admission& owner_;
     Draft& draft_;
     ClaimRequest request_;
-    Names busy_; // folded, since the search may spell a key differently from its jobs
     ClaimResult claimed_;
     std::set<Value> exhausted_; // the keys that have no more jobs for this claim
     bool searched_all_ = false; // every key with due jobs has been found
@@ -371,8 +358,7 @@ Terms Admission::terms(Time now) const {
     if (now < scarce_until_ || wait == 0us) terms.prefetch = Prefetch::none;
     // If screen() may reject jobs of the same key, claims grow only while it rejects none.
     const bool per_partition_key = find_limit(*limits_, true) != nullptr;
-    if (!queue_.table.fifo() && queue_.batch == 1 &&
-        (per_partition_key ? !chooses_keys(queue_) : queue_.table.serializes_keys()))
+    if (!queue_.table.fifo() && queue_.batch == 1 && per_partition_key && !chooses_keys(queue_))
         terms.max_claim = 1 + kept_in_a_row_ / 4;
     if (queue_.table.has_ordered_batches() &&
         (per_partition_key || reads_every_queue(queue_.table)))
@@ -380,15 +366,13 @@ Terms Admission::terms(Time now) const {
     return terms;
 }
 
-claim::Scope Admission::scope_of(const Exclusions& exclusions) const {
-    return {
-        .excluded_jobs = exclusions.jobs, .excluded_keys = list_of_names(queue_, exclusions.keys)};
-}
-
 Admission::Draft Admission::begin(const Request& request) {
     Draft draft{
         request,
-        {request.limit, request.stop, request.suspect_threshold, scope_of(request.exclusions)}};
+        {request.limit,
+         request.stop,
+         request.suspect_threshold,
+         {.excluded_jobs = request.exclusions}}};
     if (!limited_ && !pauses_groups_) return draft;
     draft.order.lead = request.max_wait;
     const Time now = Time::clock::now();
@@ -408,7 +392,6 @@ Admission::Draft Admission::begin(const Request& request) {
         std::erase_if(names, is_invalid_name);
         scope.excluded_groups = std::move(names);
     } else if (!names.empty()) {
-        names.insert(names.end(), request.exclusions.keys.begin(), request.exclusions.keys.end());
         scope.excluded_keys = list_of_names(queue_, std::move(names));
     }
     return draft;
@@ -478,7 +461,7 @@ bool Admission::has_due_jobs(const claim::Scope& scope) {
 void Admission::wait_for_limit(const Draft& draft, Result& result) {
     const Time now = Time::clock::now();
     if (result.rows.empty() && result.rejected.empty() && now >= jobs_wait_until_.load()) {
-        if (!has_due_jobs({.excluded_jobs = draft.asked.exclusions.jobs})) return;
+        if (!has_due_jobs({.excluded_jobs = draft.asked.exclusions})) return;
         jobs_wait_until_ = now + waiting_jobs_check_interval;
     }
     result.blocked = true;
@@ -552,20 +535,12 @@ const std::string* Admission::held_name(const Content& job) const noexcept {
 Admission::Result Admission::screen(Draft& draft, ClaimResult claimed) {
     Result result{std::move(claimed)};
     if (!draft.limits && draft.excluded.empty()) return result;
-    // Under a limit, a job must not occupy a slot while it waits for an earlier job of its key.
-    const bool one_per_key = draft.limits && queue_.table.serializes_keys() && queue_.batch == 1;
-    if (one_per_key) {
-        for (const Id& key : draft.asked.exclusions.keys)
-            draft.excluded.insert(std::get<std::string>(key));
-    }
-    std::set<std::string_view> seen;
     std::vector<bool> rejected;
     for (const auto& job : result.rows) {
         const auto* const name = held_name(job->content);
         const bool evaded = name != nullptr && draft.excluded.contains(*name);
         result.evaded_scope |= evaded;
-        rejected.push_back(
-            evaded || (one_per_key && name != nullptr && !seen.insert(*name).second));
+        rejected.push_back(evaded);
     }
     if (draft.limits) try {
             charge_claimed(draft, result, rejected);

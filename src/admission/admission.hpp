@@ -115,7 +115,6 @@ public:
 
     // The scheduler must follow these from now on. They may change with each claim and each set_*().
     [[nodiscard]] Terms terms(Time now) const;
-    [[nodiscard]] claim::Scope scope_of(const Exclusions& exclusions) const;
 
     // `groups` are the paused FIFO groups of a subscription to all of them. Both functions return
     // whether anything has changed.

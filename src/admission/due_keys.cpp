@@ -8,12 +8,11 @@
 
 namespace rowq::detail::admission {
 
-DueKeys::Found DueKeys::at_front(claim::Scope scope, Bucket bucket) const {
+DueKeys::Found DueKeys::at_front(const claim::Scope& scope) const {
     constexpr std::size_t max_jobs = 100;
-    scope.bucket = bucket;
     auto inputs = queue_.inputs(scope);
     inputs.limit = max_jobs;
-    auto results = read(bucket, std::array{query::bind(plan_.front, inputs)});
+    auto results = read(scope.bucket, std::array{query::bind(plan_.front, inputs)});
     Found found{{}, results.front().rows() < max_jobs};
     for (Value& key : results.front().values) {
         if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));

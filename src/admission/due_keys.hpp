@@ -29,7 +29,7 @@ public:
 
     // Reads the keys of the first due jobs of the queue. If few jobs are due, that finds all keys
     // in one statement, however many other keys have delayed jobs.
-    [[nodiscard]] Found at_front(claim::Scope scope, Bucket bucket) const;
+    [[nodiscard]] Found at_front(const claim::Scope& scope) const;
 
     // Examines about `count` keys in the order of the key index, starting where the previous call
     // ended. After the last key, the next call starts again at the first. It may leave out the

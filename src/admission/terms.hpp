@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <vector>
 
 namespace rowq::detail::admission {
 
@@ -32,10 +31,7 @@ struct Terms {
     bool operator==(const Terms&) const = default;
 };
 
-// What a subscription must not claim at the moment, because of the jobs that it has or had.
-struct Exclusions {
-    std::shared_ptr<const query::ExcludedIds> jobs = {}; // null: none
-    std::vector<Id> keys = {};                           // partition keys, as text
-};
+// The jobs that a subscription must not claim at the moment. Null: none.
+using Exclusions = std::shared_ptr<const query::ExcludedIds>;
 
 } // namespace rowq::detail::admission

@@ -39,13 +39,12 @@ std::vector<Value> TurnOrder::keys(std::size_t max) const {
 }
 
 // The turns go round in a circle, so the turn after a full round belongs to the first share again.
-std::vector<claim::KeyShare> TurnOrder::take(std::size_t wanted, bool one_each) {
+std::vector<claim::KeyShare> TurnOrder::take(std::size_t wanted) {
     std::vector<claim::KeyShare> shares;
     const std::size_t round = order_.size();
-    if (one_each || round >= max_keys) wanted = std::min(wanted, round);
+    if (round >= max_keys) wanted = std::min(wanted, round);
     for (std::size_t turn = 0; wanted > 0 && round > 0; ++turn) {
         if (!in_turn_ || credit_ == 0) begin_turn(wanted);
-        if (one_each) credit_ = 1;
         const std::size_t count = std::min(credit_, wanted);
         credit_ -= count;
         wanted -= count;

@@ -45,8 +45,8 @@ public:
     [[nodiscard]] std::vector<Value> keys(std::size_t max) const;
 
     // Divides `wanted` jobs among the next keys, each of which appears once, and moves on as if all
-    // of them will be found. With `one_each`, no key gets more than one job.
-    [[nodiscard]] std::vector<claim::KeyShare> take(std::size_t wanted, bool one_each = false);
+    // of them will be found.
+    [[nodiscard]] std::vector<claim::KeyShare> take(std::size_t wanted);
     // Records that a share got jobs.
     void served(const Value& key);
     // Removes a key, if it is present, because it has no more jobs to give for now.

@@ -152,7 +152,7 @@ private:
     // rowq knows what the columns of `rowq init` mean.
     [[nodiscard]] bool is_own_table() const {
         const auto& catalog = survey_.catalog();
-        return claim::is_standard_table(catalog) &&
+        return is_standard_table(catalog) &&
                std::ranges::all_of(
                    Words{"queue", "priority", "attempt", "headers", "payload"},
                    [&](auto name) { return catalog.find(name) != nullptr; });

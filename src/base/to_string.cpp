@@ -70,13 +70,20 @@ std::string to_string(const Count& count) {
 }
 
 namespace {
-constexpr std::array ordering_names{
-    "none"sv,  "key-local"sv,       "key"sv,          "key-skip-dead"sv, "key-relaxed"sv,
-    "queue"sv, "queue-skip-dead"sv, "queue-relaxed"sv};
+constexpr std::array ordering_names{"none"sv,         "key"sv,   "key-skip-dead"sv,
+                                    "key-relaxed"sv,  "queue"sv, "queue-skip-dead"sv,
+                                    "queue-relaxed"sv};
 } // namespace
 
 std::string_view to_string(Ordering order) noexcept {
     return ordering_names.at(static_cast<std::size_t>(order));
+}
+
+std::string_view removed_ordering_hint(std::string_view name) noexcept {
+    if (name != "key-local") return {};
+    return "the order key-local was removed: choose key or key-relaxed to run the jobs of a key in "
+           "order, or none to run them side by side; with none, a lock key or a concurrency limit "
+           "of 1 per key keeps them apart";
 }
 
 std::optional<Ordering> parse_ordering(std::string_view name) noexcept {

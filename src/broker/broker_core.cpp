@@ -5,8 +5,10 @@
 #include "broker/signal_guard.hpp"
 #include "claim/cancellation.hpp"
 #include "claim/open_queue.hpp"
+#include "claim/schema_tracker.hpp"
 #include "claim/session_claim.hpp"
 #include "consume/inbox.hpp"
+#include "control/data_format.hpp"
 #include "query/server_clock.hpp"
 
 #include <fmt/format.h>
@@ -217,10 +219,13 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
+    const auto catalog = opened.queue.schema->catalog();
+    config.table.match_columns(catalog);
     TableSpec declared = config.table;
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);
     preflight::throw_errors(findings);
+    preflight::throw_errors(registrations.check_order_is_chosen(opened.queue.table, catalog));
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
     if (auto& shards = opened.queue.shards)
@@ -252,9 +257,12 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
     add_connections(needed_connections(subscriptions_, database_->file_locks() != nullptr));
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
+    std::set<std::string> tables;
     for (auto& config : subscriptions_) {
         config.table = control::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
+        if (options_.use_control_tables && tables.insert(config.table.name()).second)
+            control::require_same_format(*database_, config.table.name());
     }
     return opened;
 }

@@ -160,7 +160,7 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
         .workers = status.health.workers,
         .busy = status.health.busy,
         .paused = status.health.paused,
-        .order = table.fair() ? Ordering::none : table.ordering(),
+        .order = table.ordering(),
         .dead_letter = consumer.queue().dead_letter,
         .filter = consumer.config().options->custom.where,
         .error = status.health.error,

@@ -89,13 +89,11 @@ bool ClaimCursor::finish_probe(Cursor first, bool bloated, Time began, Time now)
     return true;
 }
 
-// If partition keys run in order, claims always start at the head, because a key's next job may
-// sort before the last row found.
 SharedClaimCursor::SharedClaimCursor(
     const Queue& queue, ClaimCursor::Use use, const runtime::Runtime& runtime,
     std::function<void()> on_due)
     : queue_(queue),
-      enabled_(use != ClaimCursor::Use::never && !queue.table.serializes_keys()),
+      enabled_(use != ClaimCursor::Use::never),
       on_due_(std::move(on_due)),
       state_(use),
       probing_(runtime, [this](Time now) { return probe(now); }) {}

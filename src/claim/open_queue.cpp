@@ -74,11 +74,6 @@ std::string combined_filter(const sql::Dialect& dialect, const Request& request)
 
 } // namespace
 
-bool is_standard_table(const sql::Catalog& catalog) {
-    return catalog.find("retry_after") != nullptr && catalog.find("failed_at") != nullptr &&
-           catalog.find("errors") != nullptr;
-}
-
 // The server would round to the nearest step, but leases and delays must be rounded up.
 void apply_time_precision(
     const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table) {
@@ -104,7 +99,7 @@ Planned plan_queue(
     db::Database& database, const sql::Dialect& dialect, const Request& request,
     const sql::Catalog& catalog) {
     TableSpec table = request.table;
-    table.omit_missing_columns(catalog);
+    table.match_columns(catalog);
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));

@@ -12,9 +12,6 @@ struct Opened {
     preflight::Findings warnings;
 };
 
-// Whether the table looks like that of `rowq init`, whose column names then give their roles.
-[[nodiscard]] bool is_standard_table(const sql::Catalog& catalog);
-
 // Records the precision of the lease and due_at columns, which must be in `catalog`.
 void apply_time_precision(
     const sql::Dialect& dialect, const sql::Catalog& catalog, TableSpec& table);

@@ -21,7 +21,7 @@ using admission::Admission;
 
 Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
     if (!enabled()) return admission.claim(request);
-    if (const Time start = poll_start_time(admission.scope_of(request.exclusions), request.limit);
+    if (const Time start = poll_start_time({.excluded_jobs = request.exclusions}, request.limit);
         start > Time::clock::now()) {
         Admission::Result postponed;
         if (start != Time::max()) postponed.rescan_at = start;
@@ -101,7 +101,6 @@ SchedulerConfig scheduler_config(
         .max_concurrent_claims =
             claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),
         .single_fifo_group = config.reads_one_fifo_group(),
-        .has_partition_keys = queue.table.serializes_keys(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         // Otherwise a job that fails its batches would kill the heads of other groups.
         .unshared_attempt =
@@ -343,7 +342,6 @@ bool Consumer::has_ended() const {
 
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
     if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
-    claim.exclusions.keys = scheduler_.jobs().partitions().keys();
     if (delivery_history_.update_exclusions(now, claim.exclusions)) claims_->wake();
 }
 
@@ -454,9 +452,7 @@ void Consumer::unlock_and_release(Lock& lock) noexcept {
 Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
-    // A handler's writes take effect with the commit, so the next job of its key waits for that.
-    scheduler_.job_settling(
-        job, keeps_place(job.decision(), queue_.table) || job.has_transaction(), now);
+    scheduler_.job_settling(job, now);
     Advice advice;
     advice.flush_now = caller != Completer::Caller::continues &&
                        (config_.options->sync_settle || !scheduler_.expects_settlements());
@@ -481,7 +477,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     const Time now = Time::clock::now();
     // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
     admission_.finish(job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost());
-    scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
+    scheduler_.job_done(job, feedback, now);
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());

@@ -47,11 +47,11 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
 
     std::unique_lock lock(mutex_);
     const auto now = Time::clock::now();
-    const bool first_delay = record_locked(job, failure, custom_sql, now) &&
-                             backoff_.record_return(job.id(), job.partition_key(), now);
+    const bool first_delay =
+        record_locked(job, failure, custom_sql, now) && backoff_.record_return(job.id(), now);
     if (outcome && outcome->delay().count() > 0 && failure == nullptr && !custom_sql &&
         !queue_.table.has(Role::due_at))
-        backoff_.delay(job.id(), job.partition_key(), now + outcome->delay());
+        backoff_.delay(job.id(), now + outcome->delay());
     if (!backoff_.empty()) active_ = true;
     lock.unlock();
     if (!first_delay) return;
@@ -133,7 +133,7 @@ bool DeliveryHistory::record_locked(
             count_attempt(
                 job, job.has_transaction() && failure->cause() == ErrorCause::conflict, now);
         if (is_caused_by_job(*failure, decision)) backoff_.record_rejection(job.id(), now);
-        if (is_stuck(job, *failure)) backoff_.quarantine(job.id(), job.partition_key(), now);
+        if (is_stuck(job, *failure)) backoff_.quarantine(job.id(), now);
         return true;
     }
     const Kind kind = decision.outcome->kind();
@@ -199,7 +199,7 @@ void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {
 
 void DeliveryHistory::delay(const Job& job, std::chrono::milliseconds duration) {
     const std::lock_guard lock(mutex_);
-    backoff_.delay(job.id(), job.partition_key(), Time::clock::now() + duration);
+    backoff_.delay(job.id(), Time::clock::now() + duration);
     active_ = true;
 }
 
@@ -257,9 +257,7 @@ bool DeliveryHistory::update_exclusions(Time now, admission::Exclusions& exclusi
         query::ExcludedIds lists{queue_.dialect.list_of(all), queue_.dialect.list_of(skipped), all};
         excluded_ = all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists));
     }
-    exclusions.jobs = excluded_;
-    if (queue_.table.serializes_keys())
-        std::ranges::move(backoff_.delayed_keys(), std::back_inserter(exclusions.keys));
+    exclusions = excluded_;
     active_ = !backoff_.empty();
     return some_expire;
 }

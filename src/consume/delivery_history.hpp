@@ -66,8 +66,7 @@ public:
     [[nodiscard]] std::map<Id, std::string> rejections(std::size_t limit) const;
     [[nodiscard]] std::string settlement_error() const; // see SubscriptionHealth
 
-    // Adds the jobs and partition keys that claims must leave out. Returns whether an exclusion has
-    // ended.
+    // Sets the jobs that claims must leave out. Returns whether an exclusion has ended.
     [[nodiscard]] bool update_exclusions(Time now, admission::Exclusions& exclusions);
     [[nodiscard]] claim::Scope scope() const; // without the jobs of the last update
     [[nodiscard]] Time next_expiry() const;

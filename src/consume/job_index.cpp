@@ -36,21 +36,17 @@ void JobIndex::set_state(ScheduledJob& job, DeliveryPhase state) noexcept {
 void JobIndex::add(JobPtr job, Time now, Time start_by) {
     job->start_by_ = start_by;
     insert(job);
-    if (!orders_keys_ || partitions_.add(job)) enqueue(only(std::move(job)), now);
+    enqueue(only(std::move(job)), now);
 }
 
 void JobIndex::add_batch(JobList jobs, Time now) {
     if (jobs.empty()) return;
-    for (const auto& job : jobs) {
-        insert(job);
-        if (orders_keys_) partitions_.add_unordered(*job);
-    }
+    for (const auto& job : jobs) insert(job);
     enqueue(std::move(jobs), now);
 }
 
 void JobIndex::add_for_release(JobPtr job) {
     insert(job);
-    if (orders_keys_) partitions_.add_unordered(*job);
     release(std::move(job));
 }
 
@@ -83,16 +79,7 @@ void JobIndex::defer_if_running(ScheduledJob& job) noexcept {
     if (job.state_ == DeliveryPhase::running) set_state(job, DeliveryPhase::deferred);
 }
 
-void JobIndex::begin_settling(ScheduledJob& job, bool may_return, Time now) {
-    set_state(job, DeliveryPhase::settling);
-    if (!may_return) advance_partition(job, false, now);
-}
-
-void JobIndex::advance_partition(const ScheduledJob& job, bool returned, Time now) {
-    if (auto next = partitions_.advance(job, returned)) enqueue(only(std::move(next)), now);
-}
-
-bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
+void JobIndex::finish(ScheduledJob& job, Time now) {
     set_state(job, DeliveryPhase::done);
     const auto [first, last] = by_id_.equal_range(job.id());
     const bool redelivered = std::next(first) != last;
@@ -101,14 +88,10 @@ bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
     if (redelivered) {
         for (auto& task : std::exchange(redeliveries_, {})) enqueue(std::move(task.jobs), now);
     }
-    advance_partition(job, returned, now);
-    auto followers = partitions_.remove(job);
-    for (auto& follower : followers) release(std::move(follower));
-    return !followers.empty();
 }
 
 void JobIndex::release(JobPtr job) {
-    begin_settling(*job, true, {});
+    begin_settling(*job);
     releases_.push_back(std::move(job));
 }
 
@@ -124,7 +107,6 @@ void JobIndex::release_tasks(std::deque<Task>& tasks, Predicate should_release) 
 void JobIndex::release_waiting() {
     for (auto* tasks : {&ready_, &redeliveries_})
         release_tasks(*tasks, [](const Task&) { return true; });
-    for (auto& job : partitions_.take_waiting()) release(std::move(job));
 }
 
 void JobIndex::release_stale(Time cutoff, Time now) {

@@ -1,7 +1,6 @@
 // All deliveries of a subscription between claim and settlement, with their states.
 #pragma once
 
-#include "consume/partition_queues.hpp"
 #include "consume/scheduled_job.hpp"
 
 #include <array>
@@ -10,21 +9,18 @@
 #include <memory_resource>
 #include <set>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace rowq::detail::consume {
 
-// Performs every state transition and enforces the two ordering rules: jobs of one partition key
-// start one at a time in claim order, and a job does not start before its previous delivery is
-// done. A task is the unit given to a worker: one job, or one batch, whose jobs may share a key.
+// Performs every state transition and ensures that a job does not start before its previous
+// delivery is done. A task is the unit given to a worker: one job, or one batch.
 //
 // Does no I/O. Not thread safe.
 class JobIndex {
 public:
     using Time = std::chrono::steady_clock::time_point;
-
-    // `orders_keys`: jobs with the same partition key run one at a time.
-    explicit JobIndex(bool orders_keys) : orders_keys_(orders_keys) {}
 
     // Pass each claimed job to add(), add_batch() or add_for_release(), in claim order.
     // A job that has not started at `start_by` is stale.
@@ -34,12 +30,9 @@ public:
 
     [[nodiscard]] JobList start_task(); // requires a ready task
     void defer_if_running(ScheduledJob& job) noexcept;
-    // `may_return`: the job may go back to the queue, so its partition key is blocked until
-    // finish().
-    void begin_settling(ScheduledJob& job, bool may_return, Time now);
-    // Removes a settled or released job, which the caller must keep alive. Returns true if later
-    // jobs with its partition key must now be released too, to preserve their order.
-    bool finish(ScheduledJob& job, bool returned, Time now);
+    void begin_settling(ScheduledJob& job) noexcept { set_state(job, DeliveryPhase::settling); }
+    // Removes a settled or released job, which the caller must keep alive.
+    void finish(ScheduledJob& job, Time now);
 
     // Marks all jobs that have not started for release; take_releases() then returns them.
     void release_waiting();
@@ -59,9 +52,6 @@ public:
         return counts_[static_cast<std::size_t>(state)];
     }
     [[nodiscard]] std::size_t ready_tasks() const noexcept { return ready_.size(); }
-    [[nodiscard]] const PartitionQueues<ScheduledJob>& partitions() const noexcept {
-        return partitions_;
-    }
 
     // Counts jobs whose handler is running, or has returned and kept the delivery to settle later.
     [[nodiscard]] std::size_t started_count() const noexcept {
@@ -78,7 +68,6 @@ private:
 
     void insert(const JobPtr& job);
     void set_state(ScheduledJob& job, DeliveryPhase state) noexcept;
-    void advance_partition(const ScheduledJob& job, bool returned, Time now);
     void enqueue(JobList jobs, Time now);
     void release(JobPtr job);
     template <class Predicate>
@@ -91,8 +80,6 @@ private:
     std::uint64_t last_sequence_ = 0;
     std::deque<Task> ready_;        // in claim order
     std::deque<Task> redeliveries_; // blocked by an earlier delivery of one of their jobs
-    bool orders_keys_;
-    PartitionQueues<ScheduledJob> partitions_; // stays empty unless orders_keys_
     JobList releases_;
 };
 

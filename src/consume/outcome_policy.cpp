@@ -69,7 +69,7 @@ public:
         content.attempt = job.attempt();
         content.queue = job.content.queue;
         content.kind = job.content.kind;
-        content.partition_key = job.partition_key();
+        content.partition_key = job.content.partition_key;
         content.headers = job.content.headers;
     }
     void settle(Outcome) override {}

@@ -6,11 +6,10 @@
 
 namespace rowq::detail::consume {
 
-bool RedeliveryBackoff::record_return(
-    const Id& id, const std::optional<std::string>& key, Time now) {
+bool RedeliveryBackoff::record_return(const Id& id, Time now) {
     const int delayed_returns = ++history(id, now).returns - undelayed_returns;
     if (delayed_returns < 1) return false;
-    exclude(id, {false, key}, now + Backoff{first_delay, max_delay}.delay(delayed_returns));
+    exclude(id, Exclusion::delayed, now + Backoff{first_delay, max_delay}.delay(delayed_returns));
     return delayed_returns == 1;
 }
 
@@ -43,12 +42,12 @@ bool RedeliveryBackoff::take_rejection(const Id& id) {
     return false;
 }
 
-void RedeliveryBackoff::quarantine(const Id& id, const std::optional<std::string>& key, Time now) {
+void RedeliveryBackoff::quarantine(const Id& id, Time now) {
     using namespace std::chrono_literals;
-    exclude(id, {false, key}, now + Backoff{250ms, 1min}.delay(history(id, now).returns));
+    exclude(id, Exclusion::delayed, now + Backoff{250ms, 1min}.delay(history(id, now).returns));
 }
 
-void RedeliveryBackoff::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }
+void RedeliveryBackoff::skip(const Id& id, Time until) { exclude(id, Exclusion::skipped, until); }
 
 void RedeliveryBackoff::forget(const Id& id) {
     recent_.erase(id);
@@ -69,21 +68,14 @@ RedeliveryBackoff::Exclusions RedeliveryBackoff::exclusions() const {
     Exclusions result;
     for (const auto& [id, exclusion] : excluded_) {
         result.all.push_back(id);
-        if (exclusion.skipped) result.skipped.push_back(id);
+        if (exclusion == Exclusion::skipped) result.skipped.push_back(id);
     }
     return result;
 }
 
-std::vector<Id> RedeliveryBackoff::delayed_keys() const {
-    std::vector<Id> keys;
-    for (const auto& [id, exclusion] : excluded_) {
-        if (exclusion.key) keys.emplace_back(*exclusion.key);
-    }
-    return keys;
-}
-
 bool RedeliveryBackoff::has_delayed() const {
-    return std::ranges::any_of(excluded_, [](const auto& entry) { return !entry.second.skipped; });
+    return std::ranges::any_of(
+        excluded_, [](const auto& entry) { return entry.second == Exclusion::delayed; });
 }
 
 RedeliveryBackoff::Time RedeliveryBackoff::next_expiry() const noexcept {
@@ -105,7 +97,7 @@ void RedeliveryBackoff::drop_old_histories(Time now) {
 }
 
 void RedeliveryBackoff::exclude(const Id& id, Exclusion exclusion, Time until) {
-    if (!excluded_.emplace(id, std::move(exclusion)).second) return;
+    if (!excluded_.emplace(id, exclusion).second) return;
     expiries_.emplace(until, id);
     changed_ = true;
 }

@@ -5,10 +5,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -36,9 +35,9 @@ public:
     static constexpr std::chrono::minutes retention{2};
     static constexpr std::size_t max_jobs = 10'000;
 
-    // Counts an immediate redelivery. After `undelayed_returns` of them, claims skip the job and
-    // its partition key for a growing delay. Returns true the first time that happens.
-    bool record_return(const Id& id, const std::optional<std::string>& key, Time now);
+    // Counts an immediate redelivery. After `undelayed_returns` of them, claims skip the job
+    // for a growing delay. Returns true the first time that happens.
+    bool record_return(const Id& id, Time now);
 
     // Records a conflict with another transaction. Returns whether it costs an attempt.
     [[nodiscard]] bool record_conflict(const Id& id, Time now);
@@ -52,15 +51,13 @@ public:
     void record_rejection(const Id& id, Time now) { history(id, now).rejected = true; }
     [[nodiscard]] bool take_rejection(const Id& id);
 
-    // Makes claims skip a job and its partition key: 250 ms, doubling per redelivery up to 1 min.
-    void quarantine(const Id& id, const std::optional<std::string>& key, Time now);
+    // Makes claims skip a job: 250 ms, doubling per redelivery up to 1 min.
+    void quarantine(const Id& id, Time now);
 
-    // Makes claims skip a job and its partition key until `until`, unless they skip it already.
-    void delay(const Id& id, const std::optional<std::string>& key, Time until) {
-        exclude(id, {false, key}, until);
-    }
+    // Makes claims skip a job until `until`, unless they skip it already.
+    void delay(const Id& id, Time until) { exclude(id, Exclusion::delayed, until); }
 
-    // Treats a job as absent until `until`: it blocks neither its FIFO group nor its key.
+    // Treats a job as absent until `until`: it does not block its FIFO group.
     void skip(const Id& id, Time until);
 
     // Drops the history of a finished job, since its id may be reused.
@@ -75,7 +72,6 @@ public:
         std::vector<Id> skipped;
     };
     [[nodiscard]] Exclusions exclusions() const;
-    [[nodiscard]] std::vector<Id> delayed_keys() const;
     [[nodiscard]] bool excludes(const Id& id) const { return excluded_.contains(id); }
     [[nodiscard]] bool has_delayed() const;
 
@@ -94,10 +90,7 @@ private:
         std::size_t fingerprint = 0;
         bool rejected = false;
     };
-    struct Exclusion {
-        bool skipped = false;
-        std::optional<std::string> key;
-    };
+    enum class Exclusion : std::uint8_t { delayed, skipped };
 
     [[nodiscard]] History& history(const Id& id, Time now);
     void drop_old_histories(Time now);

@@ -13,7 +13,7 @@ namespace rowq::detail::consume {
 
 // A delivery only moves down this list, and may skip states before `settling`.
 enum class DeliveryPhase : std::uint8_t {
-    blocked,  // waits for an earlier job of its partition key, or an earlier delivery of itself
+    blocked,  // waits for an earlier delivery of itself
     ready,    // waits for a worker
     running,  // a worker is executing its handler
     deferred, // the handler has returned, but kept the delivery to settle it later
@@ -32,9 +32,6 @@ public:
 
     [[nodiscard]] const Id& id() const noexcept { return row_.id; }
     [[nodiscard]] int attempt() const noexcept { return row_.attempt; }
-    [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
-        return row_.partition_key;
-    }
     // Whether the claim took over an expired lease, which is evidence of a crash.
     [[nodiscard]] bool lease_expired() const noexcept { return lease_expired_; }
     // Whether it may run only after the previous job of its claim, in the same batch.

@@ -10,10 +10,6 @@ using Prefetch = admission::Terms::Prefetch;
 // One batch never stops them, so that its settlement and the next claim can overlap.
 constexpr std::size_t max_settling = 2'000;
 
-// Once this many jobs wait for an earlier job with the same partition key, a claim asks for at most
-// one job per worker.
-constexpr std::size_t max_waiting_for_keys = 1'000;
-
 // A prefetched job that has waited this long for a worker is released for other processes.
 constexpr std::chrono::seconds max_prefetch_wait{1};
 
@@ -31,12 +27,9 @@ constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - 
 
 } // namespace
 
-// Partition keys allow one claim at a time: of two concurrent claims, the one with the later jobs
-// of a key could return first.
 Scheduler::Scheduler(const SchedulerConfig& config, Time now)
     : config_(config),
-      jobs_(config.has_partition_keys),
-      pacer_(config.poll_interval, config.has_partition_keys ? 1 : config.max_concurrent_claims),
+      pacer_(config.poll_interval, config.max_concurrent_claims),
       prefetch_(config.workers, config.max_window),
       poison_(config.poison, now),
       random_(config.seed),
@@ -159,16 +152,12 @@ std::size_t Scheduler::claim_budget() const noexcept {
     // Workers that may not run jobs would otherwise claim each time a single one is pulled.
     if (config_.pulled && supply >= startable_tasks() && supply * 2 >= prefetch_target()) return 0;
 
-    // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
-    const std::size_t waiting = jobs_.partitions().waiting();
     const bool fills_slots = config_.max_in_flight && !config_.pulled &&
                              terms_.prefetch != Prefetch::none && !terms_.max_wait &&
                              !prefetch_.was_reset() && poison_.allows_prefetch();
-    std::size_t wanted = startable_tasks() + saturating_sub(prefetch_target(), waiting);
+    std::size_t wanted = startable_tasks() + prefetch_target();
     if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
-    const std::size_t budget =
-        std::min({saturating_sub(wanted, supply), prefetch_.max_claim(), terms_.max_claim});
-    return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
+    return std::min({saturating_sub(wanted, supply), prefetch_.max_claim(), terms_.max_claim});
 }
 
 std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
@@ -203,7 +192,6 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
         .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
-        .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty(),
         .terms_version = terms_.version,
         .began = now};
 }
@@ -211,8 +199,6 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (!is_open() || !terms_.chains_claims || prefetches() || batches() || isolating(now))
         return std::nullopt;
-    // With partition keys, the only claim allowed must not wait behind a blocked ack.
-    if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
         return std::nullopt;
     return begin_claim(1, true, now);
@@ -242,7 +228,7 @@ void Scheduler::handed_over(const JobList& jobs) noexcept {
 void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now) {
     --(claim.chained ? chained_claims_ : claims_);
     const JobList& jobs = result.jobs;
-    if (result.blocked || (claim.excludes_keys && !result.full)) {
+    if (result.blocked) {
         wake_when_job_done_ = true;
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
@@ -323,18 +309,15 @@ void Scheduler::request_isolation(const ScheduledJob& suspect, Time now) {
     if (released_suspect_.missed_turns >= max_missed_turns) isolation_.give_up(now);
 }
 
-// Queues up to `limit` claimed jobs and returns how many. Stops at a job that cannot start at once
-// (no free worker, or its partition key is busy) and has too few attempts left to risk losing one
-// to a crash while it waits. The caller releases the rest.
+// Queues up to `limit` claimed jobs and returns how many. Stops at a job that has no free worker
+// and too few attempts left to risk losing one to a crash while it waits. The caller releases the rest.
 std::size_t Scheduler::admit_jobs(
     const Claim& claim, const JobList& jobs, std::size_t limit, Time now) {
     for (std::size_t i = 0; i < limit; ++i) {
         const auto& job = jobs[i];
         const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
-        if (prefetches() && !may_wait &&
-            (jobs_.ready_tasks() >= startable_tasks() || jobs_.partitions().has_key_of(*job)))
-            return i;
         const bool waits = jobs_.ready_tasks() >= startable_tasks();
+        if (prefetches() && waits && !may_wait) return i;
         jobs_.add(
             job, now, waits && claim.max_wait.count() > 0 ? now + claim.max_wait : Time::max());
     }
@@ -381,16 +364,16 @@ void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now)
     }
 }
 
-void Scheduler::job_settling(ScheduledJob& job, bool may_return, Time now) {
-    jobs_.begin_settling(job, may_return, now);
+void Scheduler::job_settling(ScheduledJob& job, Time now) {
+    jobs_.begin_settling(job);
     last_settlement_ = now;
     if (&job == isolated_job_) isolation_.limit_turn(now + max_settlement_wait);
     report_activity();
 }
 
-void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now) {
+void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
     rejected_.erase(&job);
-    if (jobs_.finish(job, returned, now)) prefetch_.reset();
+    jobs_.finish(job, now);
     report_activity();
     if (&job == isolated_job_) {
         isolated_job_ = nullptr;

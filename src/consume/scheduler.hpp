@@ -32,7 +32,6 @@ struct SchedulerConfig {
     std::size_t max_prefetch = 0;
     std::size_t max_concurrent_claims = 1;
     bool single_fifo_group = false;
-    bool has_partition_keys = false; // jobs with the same key run one at a time
     bool batch_shares_transaction = false;
     std::optional<int> unshared_attempt = {}; // a job on this attempt gets a batch of its own
     bool drains = false;
@@ -73,7 +72,6 @@ public:
         // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
         WakeEpoch epoch = 0;
         std::size_t jobs_done = 0;
-        bool excludes_keys = false;
         std::uint32_t terms_version = 0;
         Time began = {};
     };
@@ -141,12 +139,11 @@ public:
     void claim_succeeded(const Claim& claim, ClaimResult result, Time now);
     void claim_failed(const Claim& claim, ClaimFailure failure, Time now);
 
-    // may_return: later jobs of its partition key must wait for the result of the settlement.
-    void job_settling(ScheduledJob& job, bool may_return, Time now);
+    void job_settling(ScheduledJob& job, Time now);
     // Asks whether a busy worker may send a claim along with the settlement of its job.
     [[nodiscard]] std::optional<Claim> chain_claim(Time now);
-    // Call when a settlement or release ends. `returned`: the job is due again in its old position.
-    void job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now);
+    // Call when a settlement or release ends.
+    void job_done(ScheduledJob& job, Feedback feedback, Time now);
     // Call when a worker finishes a Run action. `handler_time` is empty if no handler was called.
     void task_finished(const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time);
 

@@ -1,6 +1,7 @@
 #include "control/heartbeat.hpp"
 
 #include "base/json_object.hpp"
+#include "control/data_format.hpp"
 #include "table/description.hpp"
 
 #include <rowq/text.hpp>
@@ -126,7 +127,6 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("paused", one.paused);
     if (has_groups(one.order)) put("fifo_order", to_string(fifo_order_of(one.order)));
     put("ordered_by_key", groups_by_key(one.order));
-    put("unordered_keys", one.order == Ordering::none);
     put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
@@ -163,8 +163,6 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     if (const auto order = parse_fifo_order(object.value("fifo_order", "")))
         one.order =
             object.value("ordered_by_key", false) ? key_ordering(*order) : queue_ordering(*order);
-    else if (object.value("unordered_keys", false))
-        one.order = Ordering::none;
     get("fair", one.fair);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
@@ -188,6 +186,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
 std::string encode_status(const WorkerInfo& worker) {
     json status{
         {"age_ms", age_in_ms(worker.started_at, worker.heartbeat_at)},
+        {"format", data_format},
         {"stopping", worker.stopping}};
     for (const auto& one : worker.subscriptions)
         status["subscriptions"].push_back(subscription_to_json(one, worker.heartbeat_at));
@@ -207,6 +206,8 @@ void decode_status(std::string_view status, WorkerInfo& worker) {
     try {
         worker.started_at = time_of_age(*object, worker.heartbeat_at);
         worker.stopping = object->value("stopping", false);
+        if (const auto format = object->find("format"); format != object->end())
+            worker.data_format = static_cast<int>(required_integer(*format, 1, INT32_MAX));
         for (const auto& one : array_member(*object, "subscriptions"))
             worker.subscriptions.push_back(subscription_from_json(one, worker.heartbeat_at));
         for (const auto& one : array_member(*object, "problems"))

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "preflight/role_checks.hpp"
+#include "sql/create_table.hpp"
 
 #include <fmt/format.h>
 
@@ -15,17 +16,23 @@ namespace {
     throw Error(ErrorCode::schema, text).at(schema.job_table(), "");
 }
 
-std::optional<Registration> decode_registration(
-    const db::Result& rows, const std::string& job_table) {
-    if (rows.rows() == 0) return std::nullopt;
-    const auto order = as_text(rows.at(0, 2));
+// Whether the rows of select_registration() hold more than a format mark.
+bool has_settings(const db::Result& rows) {
+    return rows.rows() > 0 && as_text(rows.at(0, 0)) != sql::format_mark;
+}
+
+Lookup decode_registration(const db::Result& rows, const std::string& job_table) {
+    if (!has_settings(rows)) return {};
+    const bool allows_overlap = as_text(rows.at(0, 2)) == to_string(Ordering::none);
+    const auto order = allows_overlap ? std::nullopt : as_text(rows.at(0, 2));
     Registration found{
         as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
         parse_ordering(order.value_or(""))};
     if (const auto of_queues = parse_fifo_order(order.value_or("")))
         found.order = queue_ordering(*of_queues);
-    if (found.claim.ends_with(sql::unique_keys_mark))
-        found.claim.resize(found.claim.size() - sql::unique_keys_mark.size());
+    const bool has_mark = found.claim.ends_with(sql::format_mark);
+    if (has_mark || found.claim.ends_with(sql::previous_format_mark))
+        found.claim.resize(found.claim.rfind('+'));
     const auto strategy = parse_claim(found.claim);
     const bool advisory = strategy == ClaimStrategy::advisory;
     if (!strategy || advisory == found.lock_key.empty() ||
@@ -37,16 +44,16 @@ std::optional<Registration> decode_registration(
                 "support: upgrade rowq, or run \"{} --delete\"",
                 sql::registrations_table, command_for("register", job_table)))
             .at(job_table, "");
-    return found;
+    return {.registration = found, .allows_overlap = allows_overlap, .has_format_mark = has_mark};
 }
 
-std::optional<Registration> read_registration(Schema& schema) {
+Lookup read_registration(Schema& schema) {
     return decode_registration(
         schema.read(schema.statements().select_registration()), schema.job_table());
 }
 
 void require_no_conflict(Schema& schema, const TableSpec& table) {
-    const auto stored = read_registration(schema);
+    const auto stored = read_registration(schema).registration;
     const auto wanted = registration_of(with_registered_key(table, stored));
     if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
 }
@@ -90,14 +97,14 @@ void check_job_table(Schema& schema, const TableSpec& table) {
 
 std::optional<Registration> find_registration(Schema& schema) {
     if (schema.locate(sql::registrations_table) == TableAccess::missing) return std::nullopt;
-    return read_registration(schema);
+    return read_registration(schema).registration;
 }
 
 Lookup look_up_registration(Schema& schema) {
     return unless_denied([&]() -> Lookup {
         const auto access = schema.locate(sql::registrations_table);
         if (access != TableAccess::readable) return {.denied = access == TableAccess::denied};
-        return {.registration = read_registration(schema)};
+        return read_registration(schema);
     });
 }
 
@@ -110,8 +117,7 @@ Lookup look_up_registration(
         const auto readable = as_bool(found.at(0, 1));
         if (readable != true) return {.denied = readable.has_value()};
         statements.set_schema(as_text(found.at(0, 0)).value_or(""));
-        return {
-            .registration = decode_registration(read(statements.select_registration()), job_table)};
+        return decode_registration(read(statements.select_registration()), job_table);
     });
 }
 
@@ -148,20 +154,30 @@ void register_table(Schema& schema, const TableSpec& table, const RegisterOption
             fmt::format(
                 "registering a table needs rowq's control tables: run \"{}\", or call rowq::migrate()",
                 command_for("migrate", table.name())));
-    const auto wanted = registration_of(table);
-    if (options.replace || !read_registration(schema))
-        schema.write(schema.statements().insert_registration(wanted, options.replace));
+    const auto& statements = schema.statements();
+    // A registration that is being replaced may be damaged, so it is not decoded.
+    const auto before = schema.read(statements.select_registration());
+    const bool allows_overlap =
+        table.has_chosen_ordering()
+            ? table.ordering() == Ordering::none
+            : has_settings(before) && as_text(before.at(0, 2)) == to_string(Ordering::none);
+    if (options.replace || !has_settings(before)) {
+        for (const auto& one :
+             statements.write_registration(registration_of(table), options.replace))
+            schema.write(one);
+    }
     // Of several concurrent registrations, the first insert wins.
     require_no_conflict(schema, table);
-    if (schema.job_table_catalog().find("unique_slot") == nullptr) return;
-    const auto stored = schema.read(schema.statements().select_registration());
-    if (stored.rows() > 0 && as_text(stored.at(0, 0)) == wanted.claim)
-        schema.write(schema.statements().register_unique_keys());
+    const auto stored = read_registration(schema);
+    if (!stored.has_format_mark) schema.write(statements.mark_registration());
+    if (allows_overlap && !stored.allows_overlap) schema.write(statements.register_no_order());
 }
 
 bool unregister_table(Schema& schema) {
-    return schema.locate(sql::registrations_table) != TableAccess::missing &&
-           schema.write(schema.statements().delete_registration()) > 0;
+    if (schema.locate(sql::registrations_table) == TableAccess::missing) return false;
+    const bool was_registered =
+        has_settings(schema.read(schema.statements().select_registration()));
+    return schema.write(schema.statements().delete_registration()) > 0 && was_registered;
 }
 
 void prepare_for_creation(Schema& schema, const TableSpec& table) {
@@ -184,7 +200,7 @@ preflight::Findings RegistrationCheck::check(const TableSpec& table) {
     if (!tables_.contains(table.name())) {
         Schema schema(database_, table.name());
         const auto found = look_up_registration(schema);
-        tables_[table.name()].registration = found.registration;
+        tables_[table.name()].stored = found;
         if (found.denied)
             return {Finding{
                 ErrorCode::schema,
@@ -192,7 +208,8 @@ preflight::Findings RegistrationCheck::check(const TableSpec& table) {
                 "settings go unnoticed",
                 schema.statements().grant_reading() + " to this user", Severity::warning}};
     }
-    auto& [registered, warned_of_fifo] = tables_.at(table.name());
+    auto& [stored, warned_of_fifo] = tables_.at(table.name());
+    const auto& registered = stored.registration;
     if (auto conflict = preflight::check_lease_length(table); conflict && registered) {
         conflict->severity = Severity::error;
         return {*conflict};
@@ -212,6 +229,23 @@ preflight::Findings RegistrationCheck::check(const TableSpec& table) {
         fmt::format(
             "to require it in every queue, run \"{}\"", replace_command(table.name(), wanted)),
         Severity::warning}};
+}
+
+preflight::Findings RegistrationCheck::check_order_is_chosen(
+    const TableSpec& table, const sql::Catalog& catalog) const {
+    if (!table.keyed() || table.has_chosen_ordering() || table.fair() || table.only_job() ||
+        tables_.at(table.name()).stored.allows_overlap || sql::never_ordered_keys(table, catalog))
+        return {};
+    auto unordered = registration_of(table);
+    unordered.order = Ordering::none;
+    return {preflight::Finding{
+        ErrorCode::invalid_config,
+        "the table has a partition key but no order, and since rowq 0.11 the jobs of a key no longer run one at a time by default",
+        fmt::format(
+            "set the order of the table or subscription (--order) to key or key-relaxed to run them in "
+            "order, or to none to run them side by side; with none, a lock key or \"rowq limit "
+            "--per-partition-key --concurrency 1\" keeps them apart. To choose none for all workers, run \"{}\"",
+            replace_command(table.name(), unordered))}};
 }
 
 } // namespace rowq::detail::control

@@ -90,6 +90,22 @@ std::int64_t Schema::write(const std::string& statement) {
     }
 }
 
+void Schema::alter(const std::string& statement) {
+    // SQLite has one write lock, and nothing queues behind a connection that waits for it.
+    if (database_.kind() == db::Kind::sqlite) return static_cast<void>(write(statement));
+    constexpr auto turn = 200ms; // less than the lock timeout of claims
+    Schema impatient(database_, job_table_, std::min(turn, lock_timeout_));
+    const auto deadline = std::chrono::steady_clock::now() + lock_timeout_;
+    for (;; std::this_thread::sleep_for(turn)) {
+        try {
+            return static_cast<void>(impatient.write(statement));
+        } catch (const Error& error) {
+            if (error.cause() != ErrorCause::lock_not_available) throw;
+            if (std::chrono::steady_clock::now() >= deadline) throw explained(error);
+        }
+    }
+}
+
 Error Schema::explained(const Error& error) const {
     if (error.cause() != ErrorCause::lock_not_available) return error.at(job_table_, "");
     const auto text = fmt::format(

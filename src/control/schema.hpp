@@ -35,6 +35,9 @@ public:
     [[nodiscard]] db::Result read(const std::string& statement);
     // Commits one idempotent statement, and returns the number of rows that it changed.
     std::int64_t write(const std::string& statement);
+    // Like write(), for DDL on a table that is in use. It waits for its lock in short turns, between
+    // which the statements that have queued up behind it can run.
+    void alter(const std::string& statement);
 
 private:
     [[nodiscard]] Error explained(const Error& error) const;

@@ -54,7 +54,7 @@ ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOpt
         throw Error(
             ErrorCode::schema,
             "schedules need a table with a payload column, and a description that names it");
-    table_.omit_missing_columns(catalog_);
+    table_.match_columns(catalog_);
     claim::apply_time_precision(dialect_, catalog_, table_);
 }
 
@@ -183,7 +183,7 @@ PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run)
     for (const auto& [name, value] : schedule.headers) headers.push_back({name, quote_json(value)});
     // The job's worker may read the headers although this process's description omits them.
     const bool has_undescribed_headers =
-        !table_.has(Role::headers) && claim::is_standard_table(catalog_) &&
+        !table_.has(Role::headers) && is_standard_table(catalog_) &&
         catalog_.find("headers") != nullptr && table_.find_named("headers") == nullptr;
     const auto add_if_stored = [&](const char* name, const std::string& value) {
         if (table_.has(Role::headers) || has_undescribed_headers || table_.is_header_column(name))

@@ -123,6 +123,13 @@ Findings check_columns(
     if (request.routes_kinds &&
         (kind == nullptr || (kind->may_be_missing && catalog.find(kind->name) == nullptr)))
         findings.push_back({ErrorCode::schema, missing_kind_column(dialect, request.table)});
+    if (const auto* described = request.table.find(Role::partition_key);
+        described != nullptr && described->may_be_missing &&
+        catalog.find(described->name) == nullptr &&
+        (request.options.fair || groups_by_key(request.table.ordering())))
+        findings.push_back(
+            {ErrorCode::schema, "the table has no partition_key column",
+             "repeat \"rowq init\" to add it"});
     for (const auto& part : request.table.lock_key()) {
         if (part.is_column) require(part.text, "the lock key");
     }

@@ -202,18 +202,19 @@ Findings check_role_options(const TableSpec& table, const sql::Catalog& catalog)
         if (described.role == Role::attempt) check_attempt(table, *column, findings);
         if (is_time(described.role)) check_time_format(described, *column, findings);
     }
-    if (!table.has(Role::unique_slot) && catalog.find("unique_slot") != nullptr)
+    if (!table.has(Role::unique_slot) && catalog.find("unique_slot") != nullptr &&
+        !is_standard_table(catalog))
         findings.push_back(
             {ErrorCode::invalid_config,
              "the description omits the table's unique keys, so two jobs of a key could run at once",
-             "add unique_key to the description, or unique_keys to the standard table's options"});
+             "add unique_key to the description"});
     return findings;
 }
 
 Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
     Findings findings;
     const auto* id = catalog.find(table.column(Role::id));
-    const bool ordered = table.fifo() || table.keyed() || table.declares_order();
+    const bool ordered = has_groups(table.ordering()) || table.declares_order();
     if (ordered && table.order_role() == Role::id && id != nullptr && !sql::is_integer(*id))
         findings.push_back(
             {ErrorCode::schema,

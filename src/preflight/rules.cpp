@@ -150,13 +150,13 @@ constexpr auto all_rules = std::to_array<Rule>({
      "connect directly to the server, use session pooling and add pool_mode=session to the connection URL, or use the row-lock or lease strategy"},
     {advisory, excludes, no_advisory_locks, "", "use the row-lock or lease strategy"},
     {ordering, excludes, no_advisory_locks, "its claims lock the group",
-     "use a partition key alone"},
+     "use a concurrency limit of 1 per key"},
 
     // These rules of Citus also apply on plain PostgreSQL, so that development and production agree.
     {row_lock, excludes, buckets, "Citus loses row locks when it moves a shard", use_leases},
     {advisory, excludes, buckets, "Citus takes the locks on connections of its own", use_leases},
     {ordering, excludes, buckets, "Citus cannot run the claims that lock a FIFO group",
-     "use partition keys, which run in order within one broker"},
+     "use a concurrency limit of 1 per key"},
     {fair, excludes, buckets, "the buckets take turns instead of the keys", "use a limit per key"},
     {isolation, excludes, buckets, "Citus has no snapshot across nodes", "declare read_committed"},
     {custom_sql, excludes, buckets, "it cannot name a job's bucket", "use an ordinary table"},

@@ -93,27 +93,18 @@ Findings StartupChecks::schema_warnings(const TableSpec& table) const {
 // InnoDB has only shared and exclusive row locks, and a foreign key's shared lock excludes rowq's.
 Findings StartupChecks::reference_warnings(const TableSpec& table) const {
     const bool holds_rows = table.strategy() == ClaimStrategy::row_lock && !request_.writes;
-    if (!holds_rows && !table.serializes_keys()) return {};
+    if (!holds_rows) return {};
     std::vector<std::string> tables;
     for (const auto& name : read(dialect_.conflicting_references(table)).values)
         tables.push_back(as_text(name).value_or(""));
     if (tables.empty()) return {};
-    const auto cause =
-        fmt::format("a foreign key in {} references this table", fmt::join(tables, ", "));
-    Findings warnings;
-    if (holds_rows)
-        warnings.push_back(
-            {ErrorCode::schema,
-             cause + ", so a handler that writes a row for its job there on another connection "
-                     "waits for its own worker's row lock (a self-deadlock)",
-             "use the lease strategy, or drop the foreign key", Severity::warning});
-    if (table.serializes_keys())
-        warnings.push_back(
-            {ErrorCode::schema,
-             cause + ", so while an open transaction refers to a job, later jobs of its "
-                     "partition key can overtake it",
-             "order the jobs by key across processes, or drop the foreign key", Severity::warning});
-    return warnings;
+    return {Finding{
+        ErrorCode::schema,
+        fmt::format(
+            "a foreign key in {} references this table, so a handler that writes a row for its job "
+            "there on another connection waits for its own worker's row lock (a self-deadlock)",
+            fmt::join(tables, ", ")),
+        "use the lease strategy, or drop the foreign key", Severity::warning}};
 }
 
 // A dialect returns no statement for a check that does not apply to it.
@@ -222,7 +213,7 @@ void StartupChecks::check_privileges() {
     if (database_.file_locks() != nullptr && request_.table.strategy() != ClaimStrategy::lease)
         static_cast<void>(database_.file_locks()->try_lock(0)); // creates the lock directory
     TableSpec table = request_.table;
-    table.omit_missing_columns(catalog_);
+    table.match_columns(catalog_);
     const auto missing =
         read(dialect_.missing_privileges(table, catalog_, dead_letter_destination(request_)));
     std::vector<std::string> grants;

@@ -461,8 +461,8 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "unique jobs need two columns and a unique index: repeat \"rowq init\" with "
-                "--with unique-keys, or for a table of your own (partitioned by queue, if at all): {}",
+                "unique jobs need two columns and a unique index: repeat \"rowq init\", "
+                "or for a table of your own (partitioned by queue, if at all): {}",
                 fmt::join(steps, "; ")));
     }
     const auto found = read(control.locate(sql::requests_table));

@@ -45,14 +45,13 @@ std::string bucket_of_new_job(std::string_view key, std::span<const Bucket> buck
     return nth_bucket(fmt::format("COALESCE({}, {} + {})", of_key, all_buckets.size(), any), both);
 }
 
-std::string bucket_column_ddl(bool keyed) {
+std::string bucket_column_ddl() {
     std::string text = fmt::format(
         "bucket integer NOT NULL\n        DEFAULT {}\n        CHECK (bucket = ANY('{{{}}}'))",
         nth_bucket(fmt::format("CAST(floor(random() * {}) AS integer)", all_buckets.size())),
         fmt::join(all_buckets, ","));
-    if (keyed)
-        text += "\n        CONSTRAINT bucket_of_partition_key CHECK (bucket = " +
-                nth_bucket(position_of_text("partition_key")) + ")";
+    text += "\n        CONSTRAINT bucket_of_partition_key CHECK (bucket = " +
+            nth_bucket(position_of_text("partition_key")) + ")";
     return text;
 }
 

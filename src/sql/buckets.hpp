@@ -18,7 +18,7 @@ namespace rowq::detail::sql {
 
 // The definition of the standard table's bucket column, whose constraint rejects the values that
 // no worker would visit and the jobs of a partition key that are outside its bucket.
-[[nodiscard]] std::string bucket_column_ddl(bool keyed);
+[[nodiscard]] std::string bucket_column_ddl();
 [[nodiscard]] bool is_bucket_column(const CatalogColumn* column); // judging by its default
 
 // Selects the bucket and id of the first `limit` claimable jobs in the buckets that `ids` lists.

@@ -206,20 +206,25 @@ std::string ControlSql::select_registration() const {
            " WHERE table_name = " + job_table_key();
 }
 
-std::string ControlSql::insert_registration(const Registration& settings, bool replace) const {
-    const auto claim = text_or_null(settings.claim);
+std::vector<std::string> ControlSql::write_registration(
+    const Registration& settings, bool replace) const {
+    const auto claim = text_or_null(settings.claim + std::string(format_mark));
     const auto key = text_or_null(settings.lock_key);
-    // Version 0.9.0 knows order by queue under these names, and refuses the others.
+    // Order by queue has been stored under these names since version 0.9.0.
     const auto stored_name = [](Ordering one) {
         return groups_by_queue(one) ? to_string(fifo_order_of(one)) : to_string(one);
     };
     const auto order = text_or_null(settings.order ? stored_name(*settings.order) : "");
     const auto update =
         fmt::format("claim = {}, lock_key = {}, fifo_order = {}", claim, key, order);
-    return fmt::format(
-        "INSERT INTO {} (table_name, claim, lock_key, fifo_order) VALUES ({}, {}, {}, {}){}",
-        qualified(registrations_table), job_table_key(), claim, key, order,
-        on_duplicate("table_name", replace ? update : ""));
+    return {
+        fmt::format(
+            "INSERT INTO {} (table_name, claim, lock_key, fifo_order) VALUES ({}, {}, {}, {}){}",
+            qualified(registrations_table), job_table_key(), claim, key, order,
+            on_duplicate("table_name", replace ? update : "")),
+        fmt::format(
+            "UPDATE {} SET {} WHERE table_name = {} AND claim = '{}'",
+            qualified(registrations_table), update, job_table_key(), format_mark)};
 }
 
 std::string ControlSql::own_lock_key() const {
@@ -241,13 +246,46 @@ std::string ControlSql::insert_own_lock_key_if_new() const {
         select_if_exists(relation_), on_duplicate("table_name", ""));
 }
 
-std::string ControlSql::register_unique_keys() const {
+std::string ControlSql::register_no_order() const {
     return fmt::format(
-        fmt::runtime(
-            "UPDATE {0} SET claim = " +
-            pick("claim || '{1}'", "CONCAT(claim, '{1}')", "claim || '{1}'") +
-            " WHERE table_name = {2} AND claim NOT LIKE '%{1}'"),
-        qualified(registrations_table), unique_keys_mark, job_table_key());
+        "UPDATE {} SET fifo_order = 'none' WHERE table_name = {} AND fifo_order IS NULL",
+        qualified(registrations_table), job_table_key());
+}
+
+std::string ControlSql::mark_registrations() const {
+    const auto strategy = fmt::format("REPLACE(claim, '{}', '')", previous_format_mark);
+    const auto marked = fmt::format(
+        fmt::runtime(pick("{} || '{}'", "CONCAT({}, '{}')", "{} || '{}'")), strategy, format_mark);
+    return fmt::format(
+        "UPDATE {} SET claim = {} WHERE claim NOT LIKE '%+format-%'",
+        qualified(registrations_table), marked);
+}
+
+std::string ControlSql::mark_registration() const {
+    return mark_registrations() + " AND table_name = " + job_table_key();
+}
+
+std::string ControlSql::select_unlisted_tables() const {
+    return fmt::format(
+        "SELECT table_name AS name FROM (SELECT table_name FROM {} UNION SELECT {}{} WHERE EXISTS ({}))"
+        " AS rowq_used WHERE table_name NOT IN (SELECT table_name FROM {})",
+        qualified(counters_table), job_table_key(), pick("", " FROM DUAL", ""),
+        select_if_exists(relation_), qualified(registrations_table));
+}
+
+std::vector<std::string> ControlSql::mark_all_tables() const {
+    return {
+        mark_registrations(),
+        fmt::format(
+            "INSERT INTO {} (table_name, claim) SELECT name, '{}' FROM ({}) AS rowq_new WHERE true{}",
+            qualified(registrations_table), format_mark, select_unlisted_tables(),
+            on_duplicate("table_name", ""))};
+}
+
+std::string ControlSql::select_unmarked_tables() const {
+    return fmt::format(
+        "{} UNION ALL SELECT table_name FROM {} WHERE claim NOT LIKE '%+format-%'",
+        select_unlisted_tables(), qualified(registrations_table));
 }
 
 std::string ControlSql::delete_registration() const {

@@ -23,8 +23,11 @@ inline constexpr std::string_view waits_table = "rowq_waits";
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
 
-// Makes rowq 0.9, which would run deferred jobs, refuse a registration as unsupported.
-inline constexpr std::string_view unique_keys_mark = "+unique-keys";
+// Follows the claim strategy in a registration, which versions with another data format then refuse
+// as unsupported; see control/data_format.hpp. The row of an unregistered table has only this mark.
+inline constexpr std::string_view format_mark = "+format-2";
+// What rowq 0.10 wrote in that place if the table had unique keys.
+inline constexpr std::string_view previous_format_mark = "+unique-keys";
 
 // One version of the control tables. The last statement records the version.
 struct Migration {
@@ -58,14 +61,22 @@ public:
     // Selects claim, lock_key and fifo_order.
     [[nodiscard]] std::string select_registration() const;
     // Keeps an existing registration unless `replace` is set.
-    [[nodiscard]] std::string insert_registration(const Registration& settings, bool replace) const;
+    [[nodiscard]] std::vector<std::string> write_registration(
+        const Registration& settings, bool replace) const;
     // The default lock key of a new registration: "rowq:SCHEMA.TABLE:{id}". MySQL's lock names
     // contain the schema anyway.
     [[nodiscard]] std::string own_lock_key() const;
     // Registers the advisory strategy with that key, unless the job table exists.
     [[nodiscard]] std::string insert_own_lock_key_if_new() const;
-    // Appends unique_keys_mark to the registered claim strategy.
-    [[nodiscard]] std::string register_unique_keys() const;
+    // Records that the jobs of a partition key may overlap, unless a FIFO order is registered.
+    [[nodiscard]] std::string register_no_order() const;
+    // Gives format_mark to the job table's registration, if an earlier version has written it.
+    [[nodiscard]] std::string mark_registration() const;
+    // The same for all registrations of the schema. Also marks the job table if it is unregistered, and
+    // the unregistered tables that had workers in the last day.
+    [[nodiscard]] std::vector<std::string> mark_all_tables() const;
+    // Selects a row if mark_all_tables() would change anything.
+    [[nodiscard]] std::string select_unmarked_tables() const;
     [[nodiscard]] std::string delete_registration() const;
     [[nodiscard]] std::string delete_registration_if_dropped() const;
     // A new table of the same name numbers its jobs from the start, and must not inherit their results.
@@ -84,6 +95,8 @@ public:
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
 
 private:
+    [[nodiscard]] std::string mark_registrations() const;
+    [[nodiscard]] std::string select_unlisted_tables() const;
     [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
     [[nodiscard]] std::string select_if_exists(std::string_view table) const;

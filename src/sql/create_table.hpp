@@ -27,6 +27,31 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string> sqlite_create_table(
     const Dialect& dialect, const InitOptions& options);
 
+// The statements that bring an existing table up to date. `options` come from with_existing_columns().
+[[nodiscard]] std::vector<std::string> missing_columns_ddl(
+    const Dialect& dialect, const InitOptions& options, const Catalog& catalog);
+[[nodiscard]] std::vector<std::string> missing_indexes_ddl(
+    const Dialect& dialect, const InitOptions& options, const Catalog& catalog);
+// Whether the index that a CREATE INDEX statement names exists and is valid.
+[[nodiscard]] bool has_index_of(
+    const Dialect& dialect, const Catalog& catalog, std::string_view index_ddl);
+
+// PostgreSQL's CREATE INDEX blocks writers until it is done. These statements do not.
+struct ConcurrentIndex {
+    std::string
+        is_needed; // selects a row unless the table is small enough to index in milliseconds
+    std::string create;
+    std::string repair; // completes the index if an interrupted build has left it invalid
+};
+// Empty on other databases.
+[[nodiscard]] std::optional<ConcurrentIndex> concurrent_index(
+    const Dialect& dialect, const TableSpec& table, std::string index_ddl);
+
+// Whether the partition key is that of a standard table which was created after rowq 0.10, so that no
+// application can rely on the order that 0.10 gave it. The column's position tells, because the table
+// may have no registration.
+[[nodiscard]] bool never_ordered_keys(const TableSpec& table, const Catalog& catalog);
+
 // For a standard table from before kinds existed.
 [[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
 

@@ -27,12 +27,14 @@ struct InitOptions {
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
     bool done_jobs = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
-    Ordering order = Ordering::key_local;
-    bool partition_key = false; // add that column, and the index for claims of one key
-    bool bucket = false;        // PostgreSQL: add that column
-    bool distributed = false;   // have Citus distribute the table by its bucket column
-    bool unique_keys = false;   // add the columns and the index of unique jobs
-    bool exists = false;        // the name resolves to a table, so only its indexes may be missing
+    std::optional<Ordering> order = {};
+    bool key_index = false;   // add the index for claims of one partition key
+    bool bucket = false;      // PostgreSQL: add that column
+    bool distributed = false; // have Citus distribute the table by its bucket column
+    bool exists = false;      // the name resolves to a table, so the DDL omits it and its indexes
+    bool has_required_key = false; // that table's partition key is NOT NULL
+
+    [[nodiscard]] Ordering ordering() const noexcept { return order.value_or(Ordering::none); }
 };
 
 struct Version {

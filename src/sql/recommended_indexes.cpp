@@ -108,8 +108,10 @@ std::string key_index_advice(
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
     return "no index finds the pending jobs of one partition key, so claims slow down as the table "
-           "grows; add: " +
-           claim_index_ddl(dialect, by_key);
+           "grows" +
+           std::string(
+               is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "") +
+           "; add: " + claim_index_ddl(dialect, by_key);
 }
 
 IndexParts claim_index(const Dialect& dialect, const TableSpec& table) {

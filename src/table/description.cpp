@@ -132,7 +132,7 @@ TableSpec::TableSpec(const Description& description)
     }
 
     set_lock_key(description.lock_key.view());
-    set_ordering(description.order);
+    if (description.order) set_ordering(*description.order);
 }
 
 std::vector<Value> TableSpec::values(Status status) const {
@@ -145,7 +145,6 @@ void TableSpec::set_ordering(Ordering order) noexcept {
     ordering_ = order;
     fifo_ = groups_by_queue(order);
     fifo_order_ = fifo_ ? fifo_order_of(order) : FifoOrder::relaxed;
-    unordered_keys_ = order == Ordering::none;
 }
 
 void TableSpec::set_lock_key(std::string_view key) {

@@ -129,6 +129,12 @@ struct KeyPart {
     bool is_column = false;
 };
 
+// Whether the table looks like that of `rowq init`, whose column names then give their roles.
+[[nodiscard]] bool is_standard_table(const auto& catalog) {
+    return catalog.find("retry_after") != nullptr && catalog.find("failed_at") != nullptr &&
+           catalog.find("errors") != nullptr;
+}
+
 class TableSpec {
 public:
     explicit TableSpec(const Description& description);
@@ -171,11 +177,20 @@ public:
     [[nodiscard]] const std::optional<Id>& only_job() const noexcept { return only_job_; }
     void claim_only(Id job) { only_job_ = std::move(job); }
 
-    // Removes the columns that may be missing and that `catalog` does not find.
-    void omit_missing_columns(const auto& catalog) {
+    // Removes the columns that may be missing and that `catalog` does not find. Adds the unique keys
+    // of a standard table, because its description may date from before `rowq init` added them.
+    void match_columns(const auto& catalog) {
         std::erase_if(columns_, [&](const TableColumn& column) {
             return column.may_be_missing && catalog.find(column.name) == nullptr;
         });
+        if (catalog.find("unique_slot") == nullptr &&
+            !has(Role::unique_slot)) { // an upgrade is halfway through
+            std::erase_if(
+                columns_, [](const auto& column) { return column.role == Role::unique_key; });
+        } else if (!has(Role::unique_slot) && is_standard_table(catalog)) {
+            columns_.push_back({"unique_key", Role::unique_key, true});
+            columns_.push_back({"unique_slot", Role::unique_slot, true});
+        }
     }
 
     // The value of the attempt column in a new job: 0 or 1.
@@ -263,17 +278,13 @@ public:
 
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
-    // Whether the subscription runs the jobs of a partition key one at a time.
-    [[nodiscard]] bool serializes_keys() const noexcept {
-        return keyed() && !unordered_keys_ && !fifo_;
-    }
-    // Whether claims can leave out a list of keys, for that reason or because a limit holds them back.
+    // Whether claims can leave out the keys that a limit holds back. Other claims name their keys.
     [[nodiscard]] bool excludes_keys() const noexcept {
-        return keyed() && (!unordered_keys_ || has_custom_claim_);
+        return keyed() && (fifo_ || has_custom_claim_);
     }
     // Whether the partition keys take turns; see Subscription::fair().
     [[nodiscard]] bool fair() const noexcept { return fair_; }
-    void make_fair() noexcept { fair_ = unordered_keys_ = true; }
+    void make_fair() noexcept { fair_ = true; }
 
     // A copy whose claim index is the one that has the partition key after the queue.
     [[nodiscard]] TableSpec with_key_scope(KeyScope scope) const;
@@ -283,7 +294,8 @@ public:
     [[nodiscard]] bool scans_groups() const noexcept { return all_groups_ || reads_by_key(); }
 
     // The declared order. Order by key changes the roles, and so waits for order_by_key().
-    [[nodiscard]] Ordering ordering() const noexcept { return ordering_; }
+    [[nodiscard]] Ordering ordering() const noexcept { return ordering_.value_or(Ordering::none); }
+    [[nodiscard]] bool has_chosen_ordering() const noexcept { return ordering_.has_value(); }
     void set_ordering(Ordering order) noexcept;
 
     // Makes each partition key in the subscription's queue a FIFO group, and reads all these
@@ -377,7 +389,7 @@ private:
     KeyLock key_lock_;
     std::string filter_column_;
     std::vector<KeyPart> lock_key_;
-    Ordering ordering_ = Ordering::key_local;
+    std::optional<Ordering> ordering_;
     bool fifo_ = false;
     bool batches_ = false;
     FifoOrder fifo_order_ = FifoOrder::relaxed;
@@ -400,7 +412,6 @@ private:
     bool all_groups_ = false;
     bool has_custom_claim_ = false;
     bool ordered_by_key_ = false;
-    bool unordered_keys_ = false;
     bool fair_ = false;
     bool guards_leases_ = false;
     KeyScope key_scope_ = KeyScope::none;

@@ -110,7 +110,7 @@ const WorkflowSql& Store::statements(const Read& read_with) {
     auto catalog = sql::read_catalog(columns.values, columns.columns, {}, 0);
     if (catalog.columns.empty()) reject("the table does not exist", ErrorCode::schema);
     auto table = described_;
-    table.omit_missing_columns(catalog);
+    table.match_columns(catalog);
     for (const auto& column : table.columns()) {
         if (is_time(column.role) && catalog.find(column.name) == nullptr)
             reject(fmt::format("the table has no column \"{}\"", column.name), ErrorCode::schema);

@@ -107,7 +107,7 @@ TEST_P(Adopt, plain_table_needs_no_answers) {
 }
 
 TEST_P(Adopt, standard_table_needs_no_answers) {
-    ASSERT_EQ(run("rowq init --table t --with done-jobs --with unique-keys --order key").status, 0);
+    ASSERT_EQ(run("rowq init --table t --with done-jobs --order key").status, 0);
     EXPECT_EQ(questions(), Subjects{});
 }
 

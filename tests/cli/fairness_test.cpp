@@ -1,4 +1,4 @@
-// rowq init --with partition-key, and rowq work --fair.
+// rowq init --with key-index, and rowq work --fair.
 #include "cli/program_fixture.hpp"
 
 namespace rowq::test { namespace {
@@ -7,7 +7,7 @@ class FairWork : public CliTest {
 protected:
     void push_two_tenants() {
         const auto pushed =
-            run("rowq init --table t --with partition-key && for key in a a a b b b=c; do "
+            run("rowq init --table t --with key-index && for key in a a a b b b=c; do "
                 "rowq push --table t --partition-key $key $key || exit; done");
         ASSERT_EQ(pushed.status, 0) << pushed.err;
     }
@@ -56,11 +56,11 @@ TEST_P(FairWorkOptions, are_checked) {
         EXPECT_NE(ended.status, 0) << arguments;
         EXPECT_NE(ended.err.find(words), std::string::npos) << ended.err;
     };
-    fails("work --exec true --fair", "needs a partition key");
+    fails("work --exec true --order key-local", "was removed: choose key");
     fails("work --exec true --fair a=0", "KEY=N");
     fails("work --exec true --fair a=1 --fair a=2", "already has a weight");
     fails("work --exec true --timeout 0s --drain", "would fail every job");
-    fails("init --with partition-key", "no column partition_key");
+    fails("init --with partition-key", "write key-index");
 }
 
 }} // namespace rowq::test

@@ -114,7 +114,6 @@ class JobActionsEverywhere : public JobActions {};
 ROWQ_EVERY_CASE(JobActionsEverywhere);
 
 TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
-    expect("rowq init -q --with unique-keys --claim " + strategy_option(), 0, "");
     expect(
         "rowq push -q --queue typo --unique k a; rowq push -q --unique k b; rowq push -q --queue typo --delay 1h c",
         0, "");

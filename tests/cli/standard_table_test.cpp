@@ -69,11 +69,8 @@ TEST_P(StandardTable, has_the_variants_of_init) {
         {"--claim row-lock --order queue",
          {.name = "ordered", .claim = ClaimStrategy::row_lock, .order = Ordering::queue},
          {"row-lock", "", Ordering::queue}},
-        {"--claim advisory --with done-jobs,partition-key",
-         {.name = "keyed",
-          .claim = ClaimStrategy::advisory,
-          .partition_key = true,
-          .done_jobs = true},
+        {"--claim advisory --with done-jobs,key-index",
+         {.name = "keyed", .claim = ClaimStrategy::advisory, .key_index = true, .done_jobs = true},
          {"advisory", own_key("keyed")}}};
     auto owner = broker();
     for (const auto& [flags, options, registration] : variants) {
@@ -146,7 +143,7 @@ TEST_P(StandardTable, is_created_by_several_brokers_at_once) {
 TEST_P(StandardTable, does_not_wait_for_writers_once_it_exists) {
     auto owner = broker();
     const StandardTableOptions ordered{.name = "ordered", .order = Ordering::queue};
-    const StandardTableOptions keyed{.partition_key = true, .trigger = true};
+    const StandardTableOptions keyed{.key_index = true, .trigger = true};
     for (const auto& options : {ordered, keyed}) {
         create_standard_table(owner, options);
         database->session().run("BEGIN; INSERT INTO " + options.name + " (payload) VALUES ('x')");

@@ -11,10 +11,6 @@ class UniqueCommand : public CliTest {};
 ROWQ_CASES(UniqueCommand, cases_of(ClaimStrategy::lease));
 
 TEST_P(UniqueCommand, reports_each_outcome) {
-    EXPECT_NE(run("rowq push a --unique k").err.find("--with unique-keys"), std::string::npos);
-    ASSERT_EQ(
-        run("rowq init --with unique-keys && rowq init --with unique-keys && rowq init").status, 0);
-    EXPECT_EQ(session().one("SELECT claim FROM rowq_tables"), "lease+unique-keys");
     EXPECT_EQ(run("rowq push a --unique k --unique-window 1d").out, "1 inserted\n");
     EXPECT_EQ(
         run("rowq push b --unique k --unique-window 1d --json").out,
@@ -33,7 +29,7 @@ TEST_P(UniqueCommand, reports_each_outcome) {
 
 TEST_P(UniqueCommand, works_on_an_adopted_table) {
     const auto ended =
-        run("rowq init -q --table mine --with unique-keys && rowq adopt mine > mine.toml && "
+        run("rowq init -q --table mine && rowq adopt mine > mine.toml && "
             "rowq --config mine.toml --table mine push a --queue q --unique k && "
             "rowq --config mine.toml --table mine work --queue q --exec cat --drain");
     EXPECT_EQ(ended.out, "1 inserted\na") << ended.err;

@@ -204,26 +204,6 @@ TEST_P(Admitted, a_custom_claim_keeps_to_a_limit_per_key) {
     EXPECT_EQ(started(), "7 6 5 4 8");
 }
 
-// Otherwise the second job of a key would occupy a slot while it waits for the first.
-TEST_P(Admitted, the_slots_of_a_queue_go_to_different_keys) {
-    for (int id = 0; id < 60; ++id) add_keys(std::string(1, static_cast<char>('A' + id % 26)));
-    add_keys("xxxxxxyyyyyyz");
-    admin().set_limit({.queue = "q", .concurrency = 3});
-    Gate gate;
-    std::atomic<int> waiting = 0;
-    auto worker = broker();
-    const auto handler = [&](const std::string&, const Delivery& delivery) {
-        if (std::get<std::int64_t>(delivery.id()) <= 60) return;
-        ++waiting;
-        gate.wait();
-    };
-    worker.subscribe(keyed(), "q", handler).workers(8).poll_interval(often);
-    worker.start();
-    EXPECT_TRUE(eventually([&] { return waiting == 3; }));
-    gate.open();
-    EXPECT_TRUE(eventually([&] { return count() == 0; }));
-}
-
 TEST_P(Admitted, max_in_flight_bounds_workers_and_their_batches) {
     for (const std::size_t limit : {2U, 8U}) {
         insert_range(session(), 1, 40);

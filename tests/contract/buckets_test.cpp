@@ -68,7 +68,7 @@ std::vector<std::string> bucket_servers(bool with_plain) {
 class Buckets : public testing::TestWithParam<std::string> {
 protected:
     void SetUp() override {
-        init_.bucket = init_.partition_key = true;
+        init_.bucket = init_.key_index = true;
         init_.distributed = GetParam() == "citus";
         if (init_.distributed) {
             database_ = std::make_unique<CitusSchema>(std::getenv("ROWQ_TEST_CITUS"));
@@ -355,7 +355,7 @@ TEST_P(Buckets, transactions_dead_letters_and_batches_work) {
     EXPECT_EQ(Admin(broker, jobs(), {.dead_letter = "dead"}).redrive({}, {}, "later"), 9);
 }
 
-TEST_P(Buckets, keys_run_in_order_and_within_their_limit) {
+TEST_P(Buckets, keys_run_within_their_limit) {
     Broker broker = this->broker();
     migrate(broker, {.table = "jobs"});
     Admin(broker, jobs())
@@ -373,19 +373,13 @@ TEST_P(Buckets, keys_run_in_order_and_within_their_limit) {
         lock.lock();
         running.erase(key);
     };
-    for (const std::string queue : {"ordered", "limited"}) {
-        for (const char* key : {"a", "b", "c"})
-            Publisher<std::string>(broker, jobs(), queue)
-                .push_many({"1", "2", "3"}, {.partition_key = key});
-        broker.subscribe(jobs(), queue, handle)
-            .workers(4)
-            .order(queue == "limited" ? Ordering::none : Ordering::key_local)
-            .poll_interval(often)
-            .drain();
-    }
+    for (const char* key : {"a", "b", "c"})
+        Publisher<std::string>(broker, jobs(), "limited")
+            .push_many({"1", "2", "3"}, {.partition_key = key});
+    broker.subscribe(jobs(), "limited", handle).workers(4).poll_interval(often).drain();
     broker.run();
     EXPECT_EQ(recorder->troubles(), "");
-    EXPECT_EQ(seen.size(), 6U);
+    EXPECT_EQ(seen.size(), 3U);
     for (const auto& [key, payloads] : seen) EXPECT_EQ(payloads, "123") << key;
 }
 

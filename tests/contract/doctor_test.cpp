@@ -141,7 +141,7 @@ protected:
 
     // Does what `rowq init` does.
     [[nodiscard]] rowq::Table<void> initialize(
-        ClaimStrategy claim, const std::string& name, Ordering order = Ordering::key_local) {
+        ClaimStrategy claim, const std::string& name, Ordering order = Ordering::none) {
         detail::sql::InitOptions init{.table = name, .order = order};
         if (claim == ClaimStrategy::row_lock) init.strategy = ClaimStrategy::row_lock;
         if (claim == ClaimStrategy::advisory) {
@@ -542,7 +542,7 @@ TEST_P(DoctorOnPostgres, init_creates_nothing_in_a_schema_that_appears_before_th
     init_standard_table(own);
     session().run("CREATE SCHEMA AUTHORIZATION CURRENT_USER");
     init_standard_table(own, {.trigger = true});
-    create_standard_table(own, {.unique_keys = true});
+    create_standard_table(own);
     migrate(own);
     EXPECT_ANY_THROW(session().run(standard_table_sql(own).control_tables.front()));
     EXPECT_ANY_THROW(session().run(migration_sql(own).front()));

@@ -308,21 +308,6 @@ TEST_P(ExplainServerLocks, names_the_transaction_that_locks_the_row) {
     EXPECT_EQ(reason_codes(explain(1)), "ready");
 }
 
-TEST_P(ExplainServerLocks, does_not_lock_a_row_that_could_be_overtaken) {
-    table = jobs({.partition_key = true});
-    add({.id = 1});
-    const auto other = database().connect();
-    other->run("BEGIN");
-    other->run("DELETE FROM jobs WHERE id = 1");
-    // Only PostgreSQL and MySQL's performance schema show the lock without a probe.
-    const bool visible = postgres() || (GetParam().server == Server::mysql &&
-                                        session().number("SELECT @@performance_schema") == 1);
-    explain_until(1, [&](const Explanation& explanation) {
-        return visible ? reason_codes(explanation) == "row_locked"
-                       : explanation_mentions(explanation_notes(explanation), "could reorder");
-    });
-}
-
 TEST_P(ExplainServerLocks, names_the_session_that_holds_the_key) {
     add({.id = 1, .account = "ada"});
     const auto other = database().connect();
@@ -500,17 +485,6 @@ TEST_P(ExplainOnPostgres, takes_the_fifo_order_from_heartbeats) {
         return explanation.reasons.front().message ==
                "FIFO group q waits for its head, job 1, which is running.";
     });
-}
-
-TEST_P(ExplainOnPostgres, names_the_running_job_with_the_same_partition_key) {
-    create_control_tables();
-    table = jobs({.partition_key = true});
-    add({.id = 1, .account = "ada"});
-    subscribe_blocked();
-    workers->start();
-    ASSERT_TRUE(eventually([&] { return started == 1; }));
-    add({.id = 2, .account = "ada"});
-    EXPECT_EQ(await_reasons(2, "behind_partition_key workers_busy").blocking_job, Id(1));
 }
 
 TEST_P(ExplainOnPostgres, finds_shared_locks_and_locks_of_released_savepoints) {

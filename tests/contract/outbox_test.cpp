@@ -82,6 +82,7 @@ TEST_P(Outbox, header_columns_are_written_and_merged) {
                             .header_column("topic")
                             .queue("topic")
                             .partition_key("entity")
+                            .order(Ordering::none)
                             .header_column("entity")
                             .header_column("kind")
                             .header_column("tenant")

@@ -1,5 +1,4 @@
-// Within a broker, jobs with the same partition key run one at a time in claim order. Jobs with
-// different keys run concurrently.
+// Partition keys: how they are published and delivered, and order by key.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -8,7 +7,6 @@
 #include <mutex>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,159 +59,6 @@ private:
 
 ROWQ_EVERY_CASE(PartitionKeys);
 
-TEST_P(PartitionKeys, keep_order_whatever_the_number_of_workers) {
-    constexpr int keys = 6, rows = 30;
-    Broker broker = this->broker();
-    work(broker, [](const Delivery&) {
-        std::this_thread::yield();
-        return ack();
-    }).workers(8);
-    broker.start();
-    for (int id = 1; id <= keys * rows; ++id)
-        add({.id = id, .account = "\xF0\x9F\x98\x80'\"\\" + std::to_string(id / 4 % keys)});
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, keys * rows)) << recorder->troubles();
-    std::size_t all = 0;
-    for (int key = 0; key < keys; ++key) {
-        const auto ids = started("\xF0\x9F\x98\x80'\"\\" + std::to_string(key));
-        EXPECT_TRUE(std::ranges::is_sorted(ids)) << key;
-        all += ids.size();
-    }
-    EXPECT_EQ(all, static_cast<std::size_t>(keys * rows));
-    EXPECT_FALSE(overlap);
-    EXPECT_EQ(recorder->troubles(), "");
-}
-
-TEST_P(PartitionKeys, stuck_key_does_not_delay_other_keys) {
-    add_rows("stuck", 1, 40);
-    for (int id = 101; id <= 120; ++id) add({.id = id});
-    Gate gate;
-    Broker broker = this->broker();
-    work(broker, [&](const Delivery& delivery) {
-        if (delivery.partition_key() == "stuck") gate.wait();
-        return ack();
-    }).workers(3);
-    broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 20)) << recorder->troubles();
-    EXPECT_EQ(started("stuck"), Ids{1});
-    gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 60)) << recorder->troubles();
-    EXPECT_TRUE(std::ranges::is_sorted(started("stuck")));
-    EXPECT_FALSE(overlap);
-}
-
-TEST_P(PartitionKeys, a_retry_keeps_its_place_and_a_delayed_one_lets_others_pass) {
-    add_rows("a", 1, 5);
-    Broker broker = this->broker();
-    work(broker, [](const Delivery& delivery) {
-        const auto id = std::get<std::int64_t>(delivery.id());
-        if (delivery.attempt() > 1) return ack();
-        return id == 2 ? retry() : id == 3 ? retry_after(1ms) : ack();
-    }).workers(4);
-    broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 5)) << recorder->troubles();
-    EXPECT_EQ(started("a"), (Ids{1, 2, 2, 3, 4, 5, 3}));
-    EXPECT_FALSE(overlap);
-}
-
-TEST_P(PartitionKeys, stop_releases_waiting_jobs_without_spending_attempts) {
-    add_rows("a", 1, 20);
-    Gate gate;
-    Broker broker = this->broker();
-    work(broker, [&](const Delivery& delivery) {
-        return gate.wait_for_stop(delivery.stop_token()), ack();
-    }).workers(4);
-    broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
-    broker.stop();
-    EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL AND id > 1"), 19);
-    EXPECT_EQ(count(), 19) << recorder->troubles();
-    EXPECT_EQ(started("a"), Ids{1});
-}
-
-TEST_P(PartitionKeys, waiting_jobs_do_not_spend_their_last_attempt) {
-    add_rows("a", 1, 4);
-    Gate gate;
-    Broker broker = this->broker();
-    work(broker, [&](const Delivery&) { return gate.wait(), ack(); })
-        .workers(4)
-        .max_attempts(1)
-        .dead_letter("failed");
-    broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
-    EXPECT_TRUE(eventually([&] { return count("attempt = 1 AND id > 1") == 3; }));
-    gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    EXPECT_EQ(started("a"), (Ids{1, 2, 3, 4}));
-}
-
-TEST_P(PartitionKeys, a_delivery_that_its_handler_keeps_holds_its_key) {
-    add_rows("a", 1, 3);
-    std::mutex mutex;
-    std::vector<Delivery> kept;
-    const auto ids = [&] {
-        const std::lock_guard lock(mutex);
-        Ids found;
-        for (const auto& delivery : kept) found.push_back(std::get<std::int64_t>(delivery.id()));
-        return found;
-    };
-    Broker broker = this->broker();
-    broker
-        .subscribe(
-            keyed(), "q",
-            [&](const std::string&, Delivery delivery) {
-                const std::lock_guard lock(mutex);
-                kept.push_back(std::move(delivery));
-            })
-        .max_in_flight(10)
-        .poll_interval(often);
-    broker.start();
-    for (const std::int64_t id : {1, 2, 3}) {
-        ASSERT_TRUE(eventually([&] { return ids() == Ids{id}; })) << recorder->troubles();
-        auto delivery = [&] {
-            const std::lock_guard lock(mutex);
-            return std::move(std::exchange(kept, {}).front());
-        }();
-        delivery.settle(ack());
-    }
-    EXPECT_EQ(count(), 0);
-}
-
-TEST_P(PartitionKeys, concurrent_batches_do_not_share_keys) {
-    constexpr int rows = 120;
-    Broker broker = this->broker();
-    std::mutex mutex;
-    std::set<std::string> running;
-    std::map<std::string, Ids> seen;
-    broker
-        .subscribe(
-            keyed(), "q",
-            [&](std::span<const std::string>, std::span<const Delivery> deliveries) {
-                std::set<std::string> keys;
-                for (const auto& delivery : deliveries) keys.insert(*delivery.partition_key());
-                {
-                    const std::lock_guard lock(mutex);
-                    for (const auto& key : keys) {
-                        if (!running.insert(key).second) overlap = true;
-                    }
-                    for (const auto& delivery : deliveries)
-                        seen[*delivery.partition_key()].push_back(
-                            std::get<std::int64_t>(delivery.id()));
-                }
-                std::this_thread::sleep_for(1ms);
-                const std::lock_guard lock(mutex);
-                for (const auto& key : keys) running.erase(key);
-            })
-        .workers(4)
-        .batch(7)
-        .poll_interval(often);
-    for (int id = 1; id <= rows; ++id) add({.id = id, .account = std::to_string(id / 3 % 8)});
-    broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, rows)) << recorder->troubles();
-    EXPECT_EQ(seen.size(), 8U);
-    for (const auto& [key, ids] : seen) EXPECT_TRUE(std::ranges::is_sorted(ids)) << key;
-    EXPECT_FALSE(overlap);
-}
-
 TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     Broker broker = this->broker();
     work(broker, [](const Delivery&) { return ack(); });
@@ -248,6 +93,7 @@ TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
                      .id("id", &KeyedTransfer::id, generated)
                      .queue("queue")
                      .partition_key("account", &KeyedTransfer::account)
+                     .order(Ordering::none)
                      .column("payload", &KeyedTransfer::payload);
     if (lease()) table = table.locked_until("locked_until");
     if (advisory()) table = table.lock_key("{id}");
@@ -267,25 +113,7 @@ TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
     EXPECT_EQ(good, 2);
 }
 
-class RowsWithoutKey : public PartitionKeys {};
-
-ROWQ_CASES(RowsWithoutKey, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
-
-TEST_P(RowsWithoutKey, run_concurrently) {
-    add_rows("a", 1, 4);
-    session().run("UPDATE jobs SET account = NULL");
-    Gate gate;
-    Broker broker = this->broker();
-    broker.subscribe(keyed(), "q", [&](const std::string&) { gate.wait(); }).workers(4);
-    broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
-    gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
-}
-
-// Order by key extends per-key ordering across brokers.
+// Order by key runs the jobs of a key one at a time, across brokers.
 class OrderedByKey : public PartitionKeys {
 protected:
     [[nodiscard]] std::optional<Error> refusal(const rowq::Table<void>& table) const {

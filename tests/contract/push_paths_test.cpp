@@ -69,7 +69,7 @@ protected:
 
     void open(const std::string& url, const BrokerOptions& settings = {}) {
         pushing.emplace(url, settings);
-        publisher.emplace(*pushing, create_standard_table(*pushing, {.unique_keys = true}), "q");
+        publisher.emplace(*pushing, create_standard_table(*pushing), "q");
     }
 
     std::optional<Broker> pushing;

@@ -101,10 +101,6 @@ TEST_P(Redelivery, of_a_dropped_delivery_stops_at_max_attempts) {
     EXPECT_EQ(runs(), "123");
 }
 
-TEST_P(Redelivery, backoff_keeps_the_order_of_a_partition_key) {
-    expect_order_is_kept({.partition_key = true});
-}
-
 TEST_P(Redelivery, an_undecodable_job_is_skipped_and_not_deleted) {
     expect_undecodable_job_is_skipped({.retry_after = false, .partition_key = true});
 }

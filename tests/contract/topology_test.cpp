@@ -135,7 +135,7 @@ TEST_P(SeveralWriters, allow_only_unordered_leases_unless_one_writer_is_declared
 
 TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_key) {
     auto plain = broker();
-    const auto table = create_standard_table(plain, {.unique_keys = true});
+    const auto table = create_standard_table(plain);
     Publisher<std::string>(plain, table, "a").push_unique("key", "");
     Publisher<std::string>(plain, table, "a").push("");
     RelayTo node(database());
@@ -143,9 +143,9 @@ TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_ke
     Broker galera(node.url(), options());
     EXPECT_NE(finding(galera, table, "schema_warning").find("Galera"), std::string::npos);
 
-    static_cast<void>(create_standard_table(galera, {.unique_keys = true}));
+    init_standard_table(galera);
     EXPECT_EQ(finding(galera, table, "schema_warning"), "");
-    static_cast<void>(init_standard_table(galera, {.unique_keys = true}));
+    init_standard_table(galera);
     for (const char* queue : {"a", "b", "b", "B"})
         Publisher<std::string>(galera, table, queue).push_unique("key", "");
     EXPECT_EQ(
@@ -157,7 +157,7 @@ TEST_P(SeveralWriters, hide_the_column_of_that_index_from_proposals_and_handlers
     RelayTo node(database());
     pose_as_galera(node);
     Broker galera(node.url(), options());
-    const AnyTable table = create_standard_table(galera, {.unique_keys = true});
+    const AnyTable table = create_standard_table(galera);
     Publisher<std::string>(galera, table, "a").push_unique("key", "");
 
     const auto proposal = propose_table(galera, "rowq_jobs");

@@ -15,10 +15,9 @@ using namespace std::chrono_literals;
 
 class WorkflowOperating : public QueueTest {
 protected:
-    void create(Ordering order = Ordering::key_local) {
+    void create(Ordering order = Ordering::none) {
         operators.emplace(database().url(), options());
-        table.emplace(create_standard_table(
-            *operators, {.claim = strategy(), .order = order, .unique_keys = true}));
+        table.emplace(create_standard_table(*operators, {.claim = strategy(), .order = order}));
     }
 
     [[nodiscard]] Admin admin() { return {*operators, *table}; }

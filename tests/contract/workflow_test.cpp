@@ -26,8 +26,7 @@ protected:
         if (IsSkipped()) return;
         session().run("DROP TABLE jobs; CREATE TABLE ledger (entry varchar(50))");
         console.emplace(broker());
-        use(create_standard_table(
-            *console, {.name = "jobs", .claim = strategy(), .unique_keys = true}));
+        use(create_standard_table(*console, {.name = "jobs", .claim = strategy()}));
     }
     void TearDown() override {
         gate.open();

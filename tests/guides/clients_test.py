@@ -20,7 +20,7 @@ class Clients:
             env={**os.environ, "DATABASE_URL": self.urls["publisher"]})
 
     def test_unique_jobs(self):
-        self.rowq("owner", "init", "--with", "unique-keys")
+        self.rowq("owner", "init")
         blocks = support.code_blocks("enqueue-jobs/other-languages.md", "sql")
         statement = blocks[2 if isinstance(self, support.Mysql) else 1]
         if isinstance(self, support.Server):

@@ -21,7 +21,7 @@ class Privileges:
             time.sleep(0.1)
 
     def test_roles_suffice(self):
-        self.rowq("owner", "init", "--with", "unique-keys")
+        self.rowq("owner", "init")
         self.rowq("operator", "limit", "--concurrency", "2")
         self.rowq("operator", "pause")
         self.rowq("operator", "resume")

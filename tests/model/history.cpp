@@ -145,9 +145,7 @@ private:
         if (same_unique_key(a, b) && std::min(a.redriven, b.redriven) == never) return "unique key";
         if (scenario_.locks_keys && a.key == b.key) return "lock key";
         if (first.worker == second.worker && first.call == second.call) return nullptr;
-        if (same_group(a, b)) return "FIFO group";
-        const bool same_key = first.worker == second.worker && a.queue == b.queue && a.key == b.key;
-        return scenario_.order == Order::keys_in_broker && same_key ? "partition key" : nullptr;
+        return same_group(a, b) ? "FIFO group" : nullptr;
     }
 
     void check_pair(const Run& first, const Run& second) {

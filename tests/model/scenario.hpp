@@ -43,7 +43,7 @@ private:
     std::mt19937_64 engine_;
 };
 
-enum class Order { none, keys_in_broker, keys, queue, all_queues };
+enum class Order { none, keys, queue, all_queues };
 enum class Driver { handler, transaction, batch, receiver };
 
 inline const std::array<std::string, 2> queues{"red", "blue"};
@@ -53,7 +53,7 @@ struct Scenario {
     Scenario(ClaimStrategy claim, std::uint64_t number) : strategy(claim), seed(number) {
         Random random(seed);
         const bool advisory = strategy == ClaimStrategy::advisory;
-        order = static_cast<Order>(random.below(advisory ? 2 : 5));
+        order = static_cast<Order>(random.below(advisory ? 1 : 4));
         if (random.percent(50) && has_groups())
             fifo_order = random.percent(50) ? FifoOrder::strict : FifoOrder::strict_skip_dead;
         driver = static_cast<Driver>(random.below(4));
@@ -89,15 +89,13 @@ struct Scenario {
             .name = "jobs",
             .claim = strategy,
             .lock_key = locks_keys ? "key-{partition_key}" : "",
-            .order =
-                order >= Order::queue ? detail::queue_ordering(fifo_order) : Ordering::key_local,
-            .partition_key = true,
-            .done_jobs = keeps_done,
-            .unique_keys = unique};
+            .order = order >= Order::queue ? detail::queue_ordering(fifo_order) : Ordering::none,
+            .key_index = true,
+            .done_jobs = keeps_done};
     }
 
     [[nodiscard]] std::string describe() const {
-        constexpr std::array orders{"none", "keys in a broker", "keys", "queue", "all queues"};
+        constexpr std::array orders{"none", "keys", "queue", "all queues"};
         constexpr std::array drivers{"handler", "transaction", "batch", "receiver"};
         auto text = fmt::format(
             "seed {}: order {} ({}), {}, {} workers, {} keys", seed,

@@ -127,7 +127,6 @@ private:
             subscription.workers(WorkerPool{"shared", scenario_.workers});
         else if (scenario_.driver != Driver::receiver)
             subscription.workers(scenario_.workers);
-        if (scenario_.order == Order::none) subscription.order(rowq::Ordering::none);
         if (scenario_.order == Order::keys)
             subscription.order(detail::key_ordering(scenario_.fifo_order));
         if (scenario_.fair) subscription.fair();

@@ -92,7 +92,8 @@ rowq::Table<void> describe(ClaimStrategy strategy, const Roles& roles, std::stri
     if (roles.attempt) table = table.attempt("attempt", generated);
     if (roles.headers) table = table.headers("headers", generated);
     if (roles.processed_at) table = table.processed_at("processed_at");
-    if (roles.partition_key) table = table.partition_key("account", generated);
+    if (roles.partition_key)
+        table = table.partition_key("account", generated).order(Ordering::none);
     if (strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (strategy == ClaimStrategy::advisory) table = table.lock_key("accounts-{account}");
     if (roles.order) table = table.order(*roles.order);

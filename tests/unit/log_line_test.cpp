@@ -61,9 +61,9 @@ TEST(LogLines, are_dropped_and_counted_while_nobody_reads_standard_error) {
     for (int i = 0; i < 1'000; ++i)
         write_log(LogFormat::text, {.message = std::string(10'000, 'x')});
     std::string text(2'000'000, '\0');
-    EXPECT_GT(read(ends[0], text.data(), text.size()), 0);
+    EXPECT_GT(::read(ends[0], text.data(), text.size()), 0);
     write_log(LogFormat::text, {.message = "later"});
-    text.resize(static_cast<std::size_t>(read(ends[0], text.data(), text.size())));
+    text.resize(static_cast<std::size_t>(::read(ends[0], text.data(), text.size())));
     dup2(original, STDERR_FILENO);
     for (const int one : {original, ends[0], ends[1]}) close(one);
     EXPECT_NE(text.find("log lines were dropped"), std::string::npos) << text;

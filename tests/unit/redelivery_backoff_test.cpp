@@ -17,13 +17,12 @@ protected:
 };
 
 TEST_F(RedeliveryTracking, delays_double_after_five_returns_and_are_reported_once) {
-    for (int i = 0; i < 5; ++i) EXPECT_FALSE(tracker.record_return(job, "key", now));
+    for (int i = 0; i < 5; ++i) EXPECT_FALSE(tracker.record_return(job, now));
     EXPECT_FALSE(tracker.advance(now));
     for (const auto delay : {20ms, 40ms, 80ms, 160ms, 320ms, 640ms, 1000ms, 1000ms}) {
-        EXPECT_EQ(tracker.record_return(job, "key", now), delay == 20ms);
+        EXPECT_EQ(tracker.record_return(job, now), delay == 20ms);
         EXPECT_TRUE(tracker.advance(now + delay - 1ns));
         EXPECT_TRUE(tracker.excludes(job));
-        EXPECT_EQ(tracker.delayed_keys(), std::vector<Id>{"key"});
         EXPECT_TRUE(tracker.advance(now += delay));
         EXPECT_FALSE(tracker.excludes(job));
     }
@@ -54,7 +53,7 @@ TEST_F(RedeliveryTracking, memory_is_bounded_but_a_looping_job_is_kept) {
     tracker.set_min_attempt(quiet, 3, now);
     tracker.set_min_attempt(job, 3, now);
     for (std::size_t i = 0; i < 3 * Tracker::max_jobs; ++i)
-        tracker.record_return(i % 1'000 == 0 ? job : Id{static_cast<std::int64_t>(i)}, {}, now);
+        tracker.record_return(i % 1'000 == 0 ? job : Id{static_cast<std::int64_t>(i)}, now);
     EXPECT_EQ(tracker.min_attempt(job), 3);
     EXPECT_EQ(tracker.min_attempt(quiet), 0);
 }

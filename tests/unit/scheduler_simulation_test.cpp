@@ -57,10 +57,8 @@ public:
 private:
     using Time = Scheduler::Time;
     using Feedback = Scheduler::Feedback;
-    using Keys = std::vector<Id>;
 
     struct Row {
-        std::optional<std::string> key;
         int attempt = 1;
         bool lease_expired = false;
         bool claimed = false;
@@ -87,7 +85,6 @@ private:
         config.max_prefetch = leases ? 100 : 0;
         config.max_concurrent_claims = leases ? 1 : config.workers;
         config.single_fifo_group = below(8) == 0;
-        config.has_partition_keys = !config.single_fifo_group && below(2) == 0;
         if (!config.single_fifo_group && below(4) == 0)
             config.batch_size = 2 + below(4);
         else if (below(4) == 0)
@@ -99,7 +96,6 @@ private:
 
     void push() {
         Row& row = rows_.emplace_back();
-        if (config_.has_partition_keys) row.key = std::to_string(below(3));
         if (below(6) == 0) row.attempt = 2;
         row.lease_expired = row.attempt > 1 && below(2) == 0;
         scheduler_.wake();
@@ -126,7 +122,7 @@ private:
             require(announced <= now_, "an idle worker would not have been woken");
             --free_workers_;
             if (const auto* claim = std::get_if<Scheduler::Claim>(&action))
-                send_claim(*claim, scheduler_.jobs().partitions().keys(), {});
+                send_claim(*claim, {});
             else
                 start(std::get<Scheduler::Run>(action).jobs);
         }
@@ -134,15 +130,12 @@ private:
     }
 
     // task: the jobs whose settlement a chained claim follows.
-    void send_claim(const Scheduler::Claim& claim, const Keys& excluded, const JobList& task) {
+    void send_claim(const Scheduler::Claim& claim, const JobList& task) {
         require(claim.limit > 0, "an empty claim");
-        require(
-            !config_.has_partition_keys || scheduler_.pending_claims() == 1,
-            "concurrent keyed claims");
         require(!claim.isolated || running_ == 0, "a suspect would not run alone");
         later([=, this] {
             const bool fails = below(12) == 0;
-            const auto result = fails ? Scheduler::ClaimResult{} : take_rows(claim.limit, excluded);
+            const auto result = fails ? Scheduler::ClaimResult{} : take_rows(claim.limit);
             later([=, this] {
                 ++free_workers_;
                 if (claim.chained) scheduler_.task_finished(task, 1ms);
@@ -154,19 +147,16 @@ private:
         });
     }
 
-    Scheduler::ClaimResult take_rows(std::size_t limit, const Keys& excluded) {
+    Scheduler::ClaimResult take_rows(std::size_t limit) {
         if (below(20) == 0) return {.rescan_at = now_ + 100ms}; // all jobs lie before the cursor
         Scheduler::ClaimResult result;
         for (std::size_t i = 0; i < rows_.size() && !result.full; ++i) {
             Row& row = rows_[i];
-            if (row.claimed || row.deleted ||
-                (row.key && std::ranges::count(excluded, Id(*row.key)) > 0))
-                continue;
+            if (row.claimed || row.deleted) continue;
             row.claimed = true;
             auto content = std::make_unique<Content>();
             content->id = static_cast<std::int64_t>(i);
             content->attempt = row.attempt;
-            content->partition_key = row.key;
             result.jobs.push_back(
                 std::make_shared<SimulatedJob>(std::move(content), i, row.lease_expired));
             result.full = result.jobs.size() == limit;
@@ -192,13 +182,11 @@ private:
     }
 
     void check_order(std::size_t index, const JobList& task) const {
-        if (!rows_[index].key && !config_.single_fifo_group) return;
+        if (!config_.single_fifo_group) return;
         for (std::size_t i = 0; i < index; ++i) {
             const bool in_task =
                 std::ranges::any_of(task, [&](const auto& job) { return simulated(job).row == i; });
-            require(
-                rows_[i].key != rows_[index].key || rows_[i].succeeded || in_task,
-                "a job overtook another of its key");
+            require(rows_[i].succeeded || in_task, "a job overtook another of its FIFO group");
         }
     }
 
@@ -229,10 +217,10 @@ private:
             return later(commit);
         }
         const auto chained = scheduler_.chain_claim(now_);
-        later([=, this, excluded = scheduler_.jobs().partitions().keys()] {
+        later([=, this] {
             commit();
             if (chained)
-                send_claim(*chained, excluded, task);
+                send_claim(*chained, task);
             else
                 free_worker();
         });
@@ -246,7 +234,7 @@ private:
             row.lease_expired = job->lost();
             ++row.attempt;
             --running_;
-            scheduler_.job_settling(*job, !succeeded || below(4) == 0, now_);
+            scheduler_.job_settling(*job, now_);
         }
     }
 
@@ -260,7 +248,7 @@ private:
         if (!job->lost()) row.claimed = false;
         row.deleted |= deletes;
         const auto trouble = below(10) == 0 ? Feedback::failure : Feedback::none;
-        scheduler_.job_done(*job, !deletes, deletes ? Feedback::acked : trouble, now_);
+        scheduler_.job_done(*job, deletes ? Feedback::acked : trouble, now_);
         if (!deletes) scheduler_.wake();
     }
 

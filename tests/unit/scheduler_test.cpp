@@ -48,14 +48,13 @@ protected:
     }
     JobList run() { return std::get<Scheduler::Run>(scheduler->next(now)).jobs; }
     void finish(const JobList& task) {
-        scheduler->job_settling(*task.front(), false, now);
+        scheduler->job_settling(*task.front(), now);
         scheduler->task_finished(task, 1ms);
-        scheduler->job_done(*task.front(), false, Scheduler::Feedback::acked, now);
+        scheduler->job_done(*task.front(), Scheduler::Feedback::acked, now);
     }
     std::size_t perform_releases() {
         const auto jobs = scheduler->take_releases();
-        for (const auto& job : jobs)
-            scheduler->job_done(*job, true, Scheduler::Feedback::none, now);
+        for (const auto& job : jobs) scheduler->job_done(*job, Scheduler::Feedback::none, now);
         return jobs.size();
     }
 

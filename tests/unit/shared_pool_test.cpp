@@ -50,7 +50,7 @@ protected:
     }
     // The job's settlement stays pending.
     void finish(Scheduler& scheduler, const JobList& task) const {
-        scheduler.job_settling(*task.front(), false, now);
+        scheduler.job_settling(*task.front(), now);
         scheduler.task_finished(task, 1us);
     }
 

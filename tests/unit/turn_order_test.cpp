@@ -93,9 +93,9 @@ TEST(KeyTurns, name_each_key_once_per_claim) {
     TurnOrder order({});
     add_letters(order, "abc");
     EXPECT_EQ(letters_served(order, 1, 5), "aabbc");
-    const auto shares = order.take(50, true);
+    const auto shares = order.take(6);
     ASSERT_EQ(shares.size(), 3U);
-    for (const auto& share : shares) EXPECT_EQ(share.limit, 1U);
+    for (const auto& share : shares) EXPECT_EQ(share.limit, 2U);
 }
 
 TEST(KeyTurns, can_be_repeated) {

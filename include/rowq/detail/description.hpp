@@ -69,7 +69,7 @@ struct Description {
     std::array<std::optional<StatusCode>, 4> statuses{}; // indexed by Status
     std::optional<std::chrono::milliseconds> lease = {}; // declared with locked_at
     int first_attempt = 1;                               // the attempt column's value in a new job
-    Ordering order = Ordering::key_local;
+    std::optional<Ordering> order = {};
     std::optional<Isolation> isolation = {};
     std::optional<IdFormat> id_format = {};
     bool row_json = false;

@@ -223,16 +223,6 @@ private:
     [[nodiscard]] std::optional<HeldLock> find_row_lock(
         const sql::RowLockQueries& queries, const Id& id) {
         if (!queries.probe) return find_conflicting_lock(queries, id);
-        // A claim that skipped the row during the probe would run a later job of its key first.
-        if (table_.keyed()) {
-            auto lock = find_lock(queries.row_holders, id);
-            if (!lock || lock->holders.front().certain) return lock;
-            notes_.add(
-                "Could not check for a row lock, because trying to take it could reorder the jobs of a "
-                "partition key. The oldest transaction that locks any row is that of session " +
-                lock->holders.front().session + ".");
-            return std::nullopt;
-        }
         const auto free = database_.read(
             std::array{query::bind(*queries.probe, {.id = id})}, {.lock = table_lock_timeout});
         if (free.front().rows() > 0) return std::nullopt;

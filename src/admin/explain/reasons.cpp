@@ -150,7 +150,6 @@ private:
     void add_skipped();
     void add_row_lock();
     void add_key_lock();
-    void add_partition_key();
     void add_fifo_head();
     void add_no_worker();
     void add_unknown_kind();
@@ -210,7 +209,6 @@ std::vector<Reason> ReasonList::decide() && {
     add_skipped();
     add_row_lock();
     add_key_lock();
-    add_partition_key();
     if (!head_is_due) add_fifo_head();
     for (const auto& reached : facts_.limits) add_limit(reached);
     add_no_worker();
@@ -854,24 +852,6 @@ void ReasonList::add_key_lock() {
              "Its lock key {} is held by {}, which may be running this job or another with that key.",
              key, holder_name(*lock)),
          or_terminate(*lock, "Wait for the holder to release the key"), evidence});
-}
-
-void ReasonList::add_partition_key() {
-    const auto& peer = facts_.running_with_partition_key;
-    if (!peer || facts_.fifo_head) return;
-    const auto unordered = [](const Subscriber& one) {
-        return one.subscription->order == Ordering::none;
-    };
-    if (std::ranges::any_of(subscribers_, unordered)) return;
-    const auto key = as_text(facts_.columns.partition_key).value_or("");
-    reasons_.push_back(
-        {"behind_partition_key",
-         fmt::format(
-             "Job {} is running, and a process runs the jobs of partition key {} one at a time.",
-             rowq::to_string(*peer), key),
-         fmt::format("Wait for that job, or see {}.", command("explain", *peer)),
-         {{"partition_key", key}},
-         peer});
 }
 
 void ReasonList::add_fifo_head() {

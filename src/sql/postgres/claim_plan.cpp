@@ -264,8 +264,7 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 
 bool can_resume(const TableSql& t) {
     return !t.table.fifo() && !t.nullable(Role::priority) && !t.nullable(Role::order_by) &&
-           !t.table.serializes_keys() && !t.table.reads_by_key() && !t.table.has_custom_claim() &&
-           !t.table.bucketed();
+           !t.table.reads_by_key() && !t.table.has_custom_claim() && !t.table.bucketed();
 }
 
 ProbePlan probe_plan(const TableSql& t) {

@@ -1,0 +1,191 @@
+// What every standard table offers, and how a table of rowq 0.10 gets there.
+#include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/standard_table.hpp>
+
+#include <future>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class TableVersions : public QueueTest {
+protected:
+    // Makes rowq_jobs and its registration look as rowq 0.10 left them.
+    void create_old_table(Broker& owner, bool has_key) {
+        create_standard_table(owner);
+        session().run(
+            std::string("DROP INDEX rowq_jobs_unique_key") + (mysql() ? " ON rowq_jobs" : ""));
+        for (const std::string column : {"unique_key", "unique_slot", "partition_key"})
+            session().run("ALTER TABLE rowq_jobs DROP COLUMN " + column);
+        if (has_key) session().run("ALTER TABLE rowq_jobs ADD partition_key varchar(255)");
+        session().run("UPDATE rowq_tables SET claim = 'lease'");
+    }
+
+    // Returns why a worker does not start, or an empty string.
+    std::string refusal(const rowq::Table<void>& table, bool fair = false) {
+        auto worker = broker();
+        auto subscription = worker.subscribe(table, "idle", [](const std::string&) {});
+        if (fair) subscription.fair();
+        const auto error = start_error(worker);
+        return error ? error->what() : "";
+    }
+
+    std::string drain(const rowq::Table<void>& table = standard_table()) {
+        std::string seen;
+        auto worker = broker();
+        worker.subscribe(table, "q", [&](const std::string& text) { seen += text; })
+            .poll_interval(often)
+            .drain();
+        worker.run();
+        return seen;
+    }
+
+    std::vector<std::string> stored_claims() {
+        return session().column("SELECT claim FROM rowq_tables ORDER BY table_name");
+    }
+};
+ROWQ_CASES(TableVersions, cases_of(ClaimStrategy::lease));
+
+class DefaultOrder : public QueueTest {};
+ROWQ_EVERY_CASE(DefaultOrder);
+
+TEST_P(DefaultOrder, a_limit_of_four_per_tenant_runs_four_jobs_at_a_time) {
+    Gate gate;
+    auto worker = broker();
+    const auto table = create_standard_table(worker, {.claim = strategy()});
+    Admin(worker, table).set_limit({.queue = "q", .per_partition_key = true, .concurrency = 4});
+    Publisher<std::string> publisher(worker, table, "q");
+    publisher.push_many(std::vector<std::string>(9, "x"), {.partition_key = "big"});
+    worker
+        .subscribe(
+            table, "q",
+            [&](const std::string& text) {
+                if (text == "x") gate.wait();
+            })
+        .workers(8)
+        .poll_interval(often);
+    worker.start();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
+    publisher.push("y", {.partition_key = "small"});
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1));
+    EXPECT_EQ(recorder->count(Event::Kind::started), 5U);
+    gate.open();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
+}
+
+TEST_P(TableVersions, a_new_table_has_both_keys_and_needs_no_choice_of_order) {
+    auto owner = broker();
+    Publisher<std::string> publisher(owner, create_standard_table(owner), "q");
+    for (const char* payload : {"a", "b"})
+        publisher.push_unique("k", payload, {.push = {.partition_key = "ada"}});
+    unregister_table(owner, "rowq_jobs");
+    EXPECT_EQ(drain(), "a");
+}
+
+TEST_P(TableVersions, existing_keys_need_a_choice_of_order) {
+    auto owner = broker();
+    EXPECT_NE(refusal(jobs().partition_key("account")).find("--order none"), std::string::npos);
+    create_old_table(owner, true);
+    init_standard_table(owner);
+    EXPECT_NE(refusal(standard_table()).find("--order none"), std::string::npos);
+    EXPECT_EQ(refusal(standard_table(), true), "");
+    EXPECT_EQ(refusal(standard_table({.order = Ordering::none})), "");
+    register_table(owner, "rowq_jobs", {"lease", "", Ordering::none});
+    EXPECT_EQ(refusal(standard_table()), "");
+    register_table(owner, "rowq_jobs", {"lease"}, {.replace = true});
+    EXPECT_EQ(refusal(standard_table()), "");
+}
+
+TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
+    auto owner = broker();
+    create_old_table(owner, false);
+    const auto old_description = create_standard_table(owner);
+    EXPECT_ANY_THROW(session().run("SELECT unique_key FROM rowq_jobs"));
+    Publisher<std::string> publisher(owner, standard_table(), "q");
+    publisher.push_many({"a", "cancelled"});
+    EXPECT_EQ(Admin(owner, standard_table()).cancel(2), CancelResult::cancelled);
+    EXPECT_EQ(drain(), "a");
+    EXPECT_EQ(recorder->troubles(), "");
+    EXPECT_NE(refusal(standard_table(), true).find("rowq init"), std::string::npos);
+
+    publisher.push("b");
+    init_standard_table(owner, {.key_index = true});
+    for (const char* payload : {"c", "d"})
+        publisher.push_unique("k", payload, {.push = {.partition_key = "ada"}});
+    EXPECT_EQ(drain(old_description), "bc");
+    EXPECT_EQ(refusal(standard_table()), "");
+    EXPECT_EQ(refusal(standard_table(), true), "");
+    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "index"));
+}
+
+// Older versions refuse a claim strategy that they cannot parse.
+TEST_P(TableVersions, init_and_migrate_shut_out_old_workers) {
+    using Claims = std::vector<std::string>;
+    auto owner = broker();
+    create_old_table(owner, false);
+    init_standard_table(owner);
+    EXPECT_EQ(stored_claims(), Claims{"lease+format-2"});
+    session().run("UPDATE rowq_tables SET claim = 'lease+unique-keys'");
+    EXPECT_EQ(find_registration(owner, "rowq_jobs"), Registration{"lease"});
+    migrate(owner, {.table = "jobs"});
+    EXPECT_EQ(stored_claims(), (Claims{"+format-2", "lease+format-2"}));
+    EXPECT_FALSE(find_registration(owner, "jobs"));
+    register_table(owner, jobs());
+    EXPECT_EQ(stored_claims(), Claims(2, "lease+format-2"));
+}
+
+TEST_P(TableVersions, a_worker_does_not_start_beside_an_old_one) {
+    auto owner = broker();
+    const auto table = create_standard_table(owner);
+    session().run(
+        "INSERT INTO rowq_workers VALUES ('rowq_jobs', 'x', 'old:1', '0.10.0', '{}', 9000000000000)");
+    EXPECT_NE(refusal(table).find("worker old:1 runs rowq 0.10.0"), std::string::npos);
+    session().run("UPDATE rowq_workers SET heartbeat_ms = 1");
+    EXPECT_EQ(refusal(table), "");
+}
+
+class LiveUpgrade : public TableVersions {
+protected:
+    // Inserts a job while the upgrade waits for another writer's transaction.
+    void expect_writers_to_pass(Broker& owner, const std::string& waiting_statement) {
+        std::future<void> upgrade; // outlives the transaction that it waits for
+        const auto writer = database().connect();
+        const std::string insert = "INSERT INTO rowq_jobs (payload) VALUES ('x')";
+        writer->run("BEGIN; " + insert);
+        upgrade = std::async(
+            std::launch::async, [&] { init_standard_table(owner, {.key_index = true}, 1min); });
+        ASSERT_TRUE(eventually([&] {
+            return session().number(
+                       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
+                       " AND wait_event_type = 'Lock' AND query LIKE '" +
+                       waiting_statement + "%'") > 0;
+        }));
+        session().run("SET lock_timeout = '10s'; " + insert);
+        writer->run("COMMIT");
+        upgrade.get();
+    }
+};
+ROWQ_CASES(LiveUpgrade, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(LiveUpgrade, lets_writers_pass_while_it_waits_to_add_a_column) {
+    auto owner = broker();
+    create_old_table(owner, false);
+    expect_writers_to_pass(owner, "ALTER TABLE");
+}
+
+TEST_P(LiveUpgrade, builds_a_large_index_concurrently_and_completes_an_interrupted_one) {
+    auto owner = broker();
+    create_standard_table(owner);
+    session().run("INSERT INTO rowq_jobs (payload) SELECT 'x' FROM generate_series(0, 10000)");
+    expect_writers_to_pass(owner, "CREATE INDEX CONCURRENTLY");
+    session().run(
+        "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'rowq_jobs_unique_key'::regclass");
+    init_standard_table(owner);
+    EXPECT_EQ(session().number("SELECT count(*) FROM pg_index WHERE NOT indisvalid"), 0);
+}
+
+}} // namespace rowq::test

@@ -47,7 +47,7 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
             std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
-    if (options.bucket && !existing.bucket) difference = "it is not a distributed table";
+    if (options.sharded && !existing.sharded) difference = "it is not a distributed table";
     if (options.strategy != ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
     for (const auto& part : table.lock_key()) {
@@ -180,7 +180,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .done_jobs = options.done_jobs,
         .order = options.order,
         .key_index = options.key_index,
-        .bucket = options.distributed,
+        .sharded = options.distributed,
         .distributed = options.distributed};
 }
 

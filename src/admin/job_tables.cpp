@@ -124,11 +124,11 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
 }
 
 sql::JobView JobTables::narrowed_to(const Id& job, sql::JobView view) const {
-    if (!view.t.table.bucketed()) return view;
+    if (!view.t.table.sharded()) return view;
     auto& database = target_.database;
     query::ShardMap shards(database, view.t.table);
-    if (const auto bucket = shards.bucket_of(job, database.lock_limits(default_lock_timeout)))
-        view.t.in_bucket = view.t.equals(Role::bucket, std::to_string(*bucket));
+    if (const auto shard = shards.shard_of(job, database.lock_limits(default_lock_timeout)))
+        view.t.in_shard = view.t.equals(Role::bucket, std::to_string(*shard));
     return view;
 }
 

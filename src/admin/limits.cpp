@@ -133,10 +133,11 @@ std::vector<ReachedLimit> reached_limits(
     std::vector<ReachedLimit> all;
     for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
         if (limit.queue != queue || (limit.per_partition_key && !partition_key)) return;
-        const auto bucket = limit.per_partition_key
-                                ? admission::key_bucket(database.kind(), partition_key.value())
-                                : admission::queue_bucket;
-        if (auto reached = if_reached(limit, ledger.read(admission::AccountId{queue, bucket})))
+        const auto usage_row =
+            limit.per_partition_key
+                ? admission::key_usage_row(database.kind(), partition_key.value())
+                : admission::queue_usage_row;
+        if (auto reached = if_reached(limit, ledger.read(admission::AccountId{queue, usage_row})))
             all.push_back(std::move(*reached));
     });
     return all;

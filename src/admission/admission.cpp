@@ -297,7 +297,7 @@ private:
         for (const auto& share : shares) {
             if (const auto text = as_text(share.key))
                 indexes[share.key] =
-                    draft_.order.add({limit->queue, key_bucket(kind, *text)}, share.limit);
+                    draft_.order.add({limit->queue, key_usage_row(kind, *text)}, share.limit);
         }
         owner_.limiter_.reserve(draft_.order);
         for (auto& share : shares) {
@@ -335,7 +335,7 @@ Admission::Admission(
       report_(std::move(report)),
       limiter_(queue, runtime) {
     if (chooses_keys(queue)) due_keys_.emplace(queue);
-    if (queue.table.bucketed()) buckets_.emplace(queue, runtime, report_);
+    if (queue.table.sharded()) shards_.emplace(queue, runtime, report_);
 }
 
 Terms Admission::terms(Time now) const {
@@ -345,7 +345,7 @@ Terms Admission::terms(Time now) const {
     if (queue_.table.fair() || limited_) terms.prefetch = Prefetch::minimal;
     // By the end of a job, a shared worker may belong to another queue.
     if (shares_workers_) terms.prefetch = Prefetch::none;
-    terms.chains_claims = terms.prefetch == Prefetch::full && !queue_.table.bucketed();
+    terms.chains_claims = terms.prefetch == Prefetch::full && !queue_.table.sharded();
     if (!limited_) return terms;
 
     const std::lock_guard lock(mutex_);
@@ -421,7 +421,7 @@ Admission::Result Admission::claim_within_limits(Draft& draft) {
         reads_every_queue(queue_.table) ? nullptr : find_limit(*draft.limits, false);
     bool scarce = false;
     if (limit != nullptr) {
-        draft.order.add({limit->queue, queue_bucket}, draft.request.limit);
+        draft.order.add({limit->queue, queue_usage_row}, draft.request.limit);
         limiter_.reserve(draft.order);
         const auto& reservation = draft.order.reservations.front();
         draft.request.limit = draft.note(reservation);
@@ -446,7 +446,7 @@ Admission::Result Admission::claim_within_limits(Draft& draft) {
 }
 
 bool Admission::has_due_jobs(const claim::Scope& scope) {
-    if (buckets_) return buckets_->has_due_jobs(scope);
+    if (shards_) return shards_->has_due_jobs(scope);
     auto inputs = queue_.inputs(scope);
     inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
     const auto due = claim::retry_on_schema_change(queue_, [&] {
@@ -495,8 +495,8 @@ ClaimResult Admission::claim_jobs(Draft& draft) {
     queue_.topology->before_claim();
     queue_.schema->poll_missing_indexes(queue_);
     auto claimed = claim::retry_on_schema_change(queue_, [&] {
-        if (!buckets_) return claim_in_scope(draft, draft.request);
-        return buckets_->claim(
+        if (!shards_) return claim_in_scope(draft, draft.request);
+        return shards_->claim(
             draft.request, [&](auto& part) { return claim_in_scope(draft, part); });
     });
     load_jobs(claimed);
@@ -568,7 +568,7 @@ void Admission::charge_claimed(Draft& draft, Result& result, std::vector<bool>& 
     for (std::size_t i = 0; i < result.rows.size(); ++i) {
         if (rejected[i]) continue;
         for (auto& account : accounts_of(*draft.limits, result.rows[i]->content)) {
-            if (every_queue || account.bucket != queue_bucket)
+            if (every_queue || account.usage_row != queue_usage_row)
                 asked.emplace_back(i, draft.order.add(std::move(account), 1));
         }
     }
@@ -582,7 +582,7 @@ void Admission::charge_claimed(Draft& draft, Result& result, std::vector<bool>& 
         draft.order.charge(*result.rows[i], index);
         if (!granted) rejected[i] = true;
         // A queue's next job may have another key, and that key may have a token.
-        if (granted && every_queue && reservation.account.bucket != queue_bucket) continue;
+        if (granted && every_queue && reservation.account.usage_row != queue_usage_row) continue;
         const Time until = std::max(grant.retry_at, grant.next_token);
         if (until <= now) continue;
         auto& hold = holds_[*held_name(result.rows[i]->content)];
@@ -596,12 +596,12 @@ std::vector<AccountId> Admission::accounts_of(const Limits& limits, const Conten
     std::vector<AccountId> accounts;
     for (const auto& limit : limits.all) {
         if (reads_every_queue(queue_.table) &&
-            key_bucket(kind, limit.queue) != key_bucket(kind, job.queue))
+            key_usage_row(kind, limit.queue) != key_usage_row(kind, job.queue))
             continue;
         if (!limit.per_partition_key)
-            accounts.push_back({limit.queue, queue_bucket});
+            accounts.push_back({limit.queue, queue_usage_row});
         else if (job.partition_key)
-            accounts.push_back({limit.queue, key_bucket(kind, *job.partition_key)});
+            accounts.push_back({limit.queue, key_usage_row(kind, *job.partition_key)});
     }
     return accounts;
 }

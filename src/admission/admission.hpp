@@ -1,9 +1,9 @@
 // Decides which due jobs a subscription may claim, and claims them.
 #pragma once
 
-#include "admission/bucket_claims.hpp"
 #include "admission/due_keys.hpp"
 #include "admission/limiter.hpp"
+#include "admission/shard_claims.hpp"
 #include "admission/terms.hpp"
 #include "admission/turn_order.hpp"
 #include "claim/claims.hpp"
@@ -63,7 +63,7 @@ struct Limits {
     const claim::Queue& queue, std::span<const Limit> limits,
     const std::function<bool(const std::string&)>& is_own_queue);
 
-// Pauses, limits, fairness, buckets and exclusions all shape the same claim:
+// Pauses, limits, fairness, shards and exclusions all shape the same claim:
 //
 //  1. The queue's limit bounds its size.
 //  2. Its scope leaves out the jobs, keys and FIFO groups that may not start.
@@ -167,7 +167,7 @@ private:
     std::atomic<bool> has_backlog_ = false;
     std::atomic<Time> jobs_wait_until_{}; // due jobs are assumed to exist until then
 
-    std::optional<BucketClaims> buckets_;
+    std::optional<ShardClaims> shards_;
     std::mutex search_mutex_; // guards due_keys_; lock it before `mutex_`
     std::optional<DueKeys> due_keys_;
 

@@ -12,7 +12,7 @@ DueKeys::Found DueKeys::at_front(const claim::Scope& scope) const {
     constexpr std::size_t max_jobs = 100;
     auto inputs = queue_.inputs(scope);
     inputs.limit = max_jobs;
-    auto results = read(scope.bucket, std::array{query::bind(plan_.front, inputs)});
+    auto results = read(scope.shard, std::array{query::bind(plan_.front, inputs)});
     Found found{{}, results.front().rows() < max_jobs};
     for (Value& key : results.front().values) {
         if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
@@ -56,7 +56,7 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     claim::ClaimCalls calls{query::bind(after_ ? plan_.next_page : plan_.first_page, inputs)};
     if (!after_ && plan_.null_is_due) calls.push_back(query::bind(*plan_.null_is_due, inputs));
     if (last_key_is_open_) calls.push_back(query::bind(plan_.key_is_due.value(), inputs));
-    auto results = read(inputs.bucket, calls);
+    auto results = read(inputs.shard, calls);
     if (results.size() > 1 && as_integer(results.back().at(0, 0)) == 1)
         found.keys.push_back(inputs.key);
     auto& page = results.front();
@@ -78,9 +78,9 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     return page.rows();
 }
 
-db::Results DueKeys::read(Bucket bucket, std::span<const db::Call> calls) const {
+db::Results DueKeys::read(Shard shard, std::span<const db::Call> calls) const {
     return queue_.gate->run(
-        [&] { return queue_.read(bucket, {.lock = std::chrono::milliseconds(250)}, calls); });
+        [&] { return queue_.read(shard, {.lock = std::chrono::milliseconds(250)}, calls); });
 }
 
 } // namespace rowq::detail::admission

@@ -32,10 +32,10 @@ using UsageLists = std::map<std::string, std::string>;
 
 void add_to_list(UsageLists& lists, const AccountId& id, std::string_view fields = "") {
     auto& list = lists[id.queue];
-    list += fmt::format("{}[{}{}]", list.empty() ? '[' : ',', id.bucket, fields);
+    list += fmt::format("{}[{}{}]", list.empty() ? '[' : ',', id.usage_row, fields);
 }
 
-LimitBucket bucket_in(const db::Result& result, std::size_t row) {
+UsageRowId usage_row_in(const db::Result& result, std::size_t row) {
     return as_integer(result.at(row, 4)).value();
 }
 
@@ -45,10 +45,10 @@ std::string folded(std::string_view name) {
     return sql::lower(name.substr(0, name.find_last_not_of(' ') + 1));
 }
 
-LimitBucket key_bucket(db::Kind kind, std::string_view key) {
+UsageRowId key_usage_row(db::Kind kind, std::string_view key) {
     const bool folds = kind == db::Kind::mysql || kind == db::Kind::mariadb;
     const auto text = folds ? folded(key) : std::string(key);
-    return static_cast<LimitBucket>(claim::lock_number({text}) | 1U);
+    return static_cast<UsageRowId>(claim::lock_number({text}) | 1U);
 }
 
 LimitLedger::LimitLedger(
@@ -66,7 +66,7 @@ LimitLedger::Rows LimitLedger::read(std::span<const AccountId> ids) {
     const auto* result = results.begin();
     for (const auto& [queue, list] : lists) {
         for (std::size_t i = 0; i < result->rows(); ++i)
-            rows[{queue, bucket_in(*result, i)}] = decode(*result, i);
+            rows[{queue, usage_row_in(*result, i)}] = decode(*result, i);
         ++result;
     }
     return rows;
@@ -104,7 +104,7 @@ LimitLedger::Rows LimitLedger::swap(const Rows& changed) {
         const auto& result = results[std::exchange(index, index + 2)];
         for (std::size_t i = 0; i < result.rows(); ++i) {
             if (as_integer(result.at(i, 1)) != version)
-                others[{queue, bucket_in(result, i)}] = decode(result, i);
+                others[{queue, usage_row_in(result, i)}] = decode(result, i);
         }
     }
     return others;

@@ -17,11 +17,11 @@
 namespace rowq::detail::admission {
 
 // Identifies a row of usage within its queue: the queue's own, or that of one partition key.
-using LimitBucket = std::int64_t;
-inline constexpr LimitBucket queue_bucket = 0;
+using UsageRowId = std::int64_t;
+inline constexpr UsageRowId queue_usage_row = 0;
 struct AccountId {
     std::string queue;
-    LimitBucket bucket = queue_bucket;
+    UsageRowId usage_row = queue_usage_row;
 
     // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     auto operator<=>(const AccountId&) const = default;
@@ -30,7 +30,7 @@ struct AccountId {
 // Lower-cases a name and trims its trailing spaces, as the usual collations do when they compare.
 [[nodiscard]] std::string folded(std::string_view name);
 // A positive hash of the key. On MySQL it ignores case and trailing spaces, as most columns do.
-[[nodiscard]] LimitBucket key_bucket(db::Kind kind, std::string_view key);
+[[nodiscard]] UsageRowId key_usage_row(db::Kind kind, std::string_view key);
 
 // Rows are changed by compare-and-swap, any number of them in one statement. No lock outlasts a round trip, so a
 // frozen process cannot block others, and waiting for a limit writes nothing.

@@ -144,7 +144,8 @@ void Limiter::configure(std::vector<Limit> limits, std::shared_ptr<const sql::Li
 // An account whose limit was removed has an empty one, and lives on until its slots are returned.
 Limit Limiter::limit_for(const AccountId& id) const {
     const auto found = std::ranges::find_if(limits_, [&](const Limit& limit) {
-        return limit.queue == id.queue && limit.per_partition_key == (id.bucket != queue_bucket);
+        return limit.queue == id.queue &&
+               limit.per_partition_key == (id.usage_row != queue_usage_row);
     });
     return found != limits_.end() ? *found : Limit{};
 }

@@ -1,4 +1,4 @@
-// Round robin between the partition keys, or the buckets, that have due jobs.
+// Round robin between the partition keys, or the shards, that have due jobs.
 #pragma once
 
 #include "claim/claims.hpp"

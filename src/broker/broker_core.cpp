@@ -228,7 +228,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     preflight::throw_errors(registrations.check_order_is_chosen(opened.queue.table, catalog));
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
-    if (auto& shards = opened.queue.shards)
+    if (auto& shards = opened.queue.shards; shards->can_fail_in_part())
         shards = shard_maps_.try_emplace(config.table.name(), shards).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),

@@ -130,7 +130,7 @@ void IdlePoller::poll_tables(bool database_changed) {
         // margin is shorter than a tick, poll one tick early so that the deadline is not missed.
         const bool can_wait = consumer->config().options->poll_interval >= 4 * tick;
         const auto& queue = consumer->queue();
-        const auto name = queue.table.bucketed() ? std::string_view(queue.name) : "";
+        const auto name = queue.table.sharded() ? std::string_view(queue.name) : "";
         auto& poll = polls[{queue.plan.inspection.due_queues.text(), name}];
         poll.due |= database_changed || request->due <= (can_wait ? now : now + tick);
         poll.requests.push_back({consumer.get(), request->epoch});

@@ -149,8 +149,7 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
             callbacks_, first.content.id, size == 1 ? "ack" : "settling the batch");
         auto& session = open->session();
         // On Citus, the handler's writes and the ack may be on different servers.
-        if (queue_.table.bucketed())
-            queue_.shards->require_two_phase_commit(run_on(session, warning), first.content.bucket);
+        queue_.shards->require_two_phase_commit(run_on(session, warning), first.content.shard);
         ack_batch(queue_, session, acked, tokens, warning);
         if (!effects.empty()) static_cast<void>(session.run(effects, {.lock_wait = &warning}));
         open->commit();

@@ -45,7 +45,7 @@ void apply_default_isolation(
 // A guard is an advisory lock, which all workers must see. Citus and clusters with several
 // primaries keep such locks on one node, and SQLite has no row locks to guard against.
 bool can_guard_leases(db::Database& database, const TableSpec& table) {
-    return table.strategy() == ClaimStrategy::lease && !table.bucketed() &&
+    return table.strategy() == ClaimStrategy::lease && !table.sharded() &&
            database.pool() != nullptr && database.server().takes_named_locks &&
            !database.cluster().is_multi_primary();
 }
@@ -135,8 +135,10 @@ Opened open_queue(
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
     queue.handler_takes_tx = request.writes;
-    if (queue.table.bucketed()) {
-        queue.gate = std::make_shared<TableLockGate>(int{all_buckets.size() / 4});
+    if (queue.table.sharded()) {
+        // Citus plans every statement again, which costs as much as claiming 150 jobs.
+        queue.claim_cost = 4;
+        queue.gate = std::make_shared<TableLockGate>(int{all_shards.size() / 4});
         // A node that hangs must leave time to renew the leases on the others.
         const auto timeout = std::clamp<std::chrono::milliseconds>(
             queue.lease / 6, std::chrono::seconds(1), std::chrono::seconds(10));

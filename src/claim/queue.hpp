@@ -45,11 +45,11 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
-// Which of a queue's due jobs one claim may take. The default is all of them, in bucket 0. Lists
+// Which of a queue's due jobs one claim may take. The default is all of them, in shard 0. Lists
 // are encoded by Dialect::list_of(), and an empty string stands for an empty list.
 struct Scope {
     KeyFilter key = {}; // needs Queue::key_plans
-    Bucket bucket = 0;
+    Shard shard = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
     std::string excluded_keys = {};       // needs TableSpec::excludes_keys()
     std::vector<Id> excluded_groups = {}; // needs TableSpec::all_groups()
@@ -82,7 +82,8 @@ struct Queue {
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
-    std::shared_ptr<query::ShardMap> shards = {}; // null without buckets
+    std::shared_ptr<query::ShardMap> shards = std::make_shared<query::ShardMap>(database, table);
+    std::size_t claim_cost = 1; // how many times more jobs a claim needs to be worth its overhead
     bool handler_takes_tx = false;
     std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
     std::map<std::string, int> key_weights = {}; // see Subscription::fair()
@@ -95,26 +96,24 @@ struct Queue {
         return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
     }
 
-    // Like the methods of Database, for work in one bucket; see ShardMap::run(). Writes are retried
+    // Like the methods of Database, for work in one shard; see ShardMap::run(). Writes are retried
     // after a conflict.
     db::Results transact(
-        Bucket bucket, const db::RunOptions& options, const db::Database::Work& work) const {
-        return query::ShardMap::run(
-            shards.get(), bucket, options, [&](const db::RunOptions& adapted) {
-                return db::retry_on_conflict(
-                    database, [&] { return database.transact(work, adapted); });
-            });
-    }
-    [[nodiscard]] db::Results read(
-        Bucket bucket, const db::RunOptions& options, std::span<const db::Call> calls) const {
-        return query::ShardMap::run(shards.get(), bucket, options, [&](auto adapted) {
-            return database.read(calls, adapted);
+        Shard shard, const db::RunOptions& options, const db::Database::Work& work) const {
+        return shards->run(shard, options, [&](const db::RunOptions& adapted) {
+            return db::retry_on_conflict(
+                database, [&] { return database.transact(work, adapted); });
         });
     }
+    [[nodiscard]] db::Results read(
+        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        return shards->run(
+            shard, options, [&](auto adapted) { return database.read(calls, adapted); });
+    }
     db::Results write(
-        Bucket bucket, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
         if (calls.empty()) return {};
-        return transact(bucket, options, [&](db::Transaction& in) { return in.finish(calls); });
+        return transact(shard, options, [&](db::Transaction& in) { return in.finish(calls); });
     }
 
     // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
@@ -148,7 +147,7 @@ struct Queue {
         inputs.now = clock.now();
         inputs.destination = dead_letter;
         if (scope.key) inputs.key = *scope.key;
-        inputs.bucket = scope.bucket;
+        inputs.shard = scope.shard;
         inputs.excluded = scope.excluded_jobs;
         inputs.partition_keys = scope.excluded_keys;
         if (!scope.excluded_groups.empty())

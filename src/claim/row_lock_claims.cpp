@@ -244,7 +244,7 @@ db::RunResult RowLockClaims::settle_again(
         queue_.database.count_conflict();
         auto settled = db::capture_error([&] {
             auto locked =
-                lock_by_id(session, {.bucket = held.content.bucket}, held.content.id, held.version);
+                lock_by_id(session, {.shard = held.content.shard}, held.content.id, held.version);
             const auto& statement = plan_.claim.from_head;
             if (locked.back().rows() == 0 ||
                 read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)

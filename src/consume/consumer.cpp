@@ -1,130 +1,22 @@
 // The worker loop of a subscription, and its shutdown.
 #include "consume/consumer.hpp"
 
-#include "base/value_conversions.hpp"
-#include "claim/session_claim.hpp"
 #include "consume/inbox.hpp"
-#include "db/fork.hpp"
+#include "consume/scheduler_setup.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <random>
 #include <utility>
 
 namespace rowq::detail::consume {
 
 using namespace std::chrono_literals;
 
-using admission::Admission;
-
-Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
-    if (!enabled()) return admission.claim(request);
-    if (const Time start = poll_start_time({.excluded_jobs = request.exclusions}, request.limit);
-        start > Time::clock::now()) {
-        Admission::Result postponed;
-        if (start != Time::max()) postponed.rescan_at = start;
-        postponed.blocked = !in_flight_.empty(); // a new job may reuse the id of a settled one
-        return postponed;
-    }
-    auto claimed = admission.claim(request);
-    for (const auto& job : claimed.rows) deadlines_.erase(job->content.id);
-    // The remaining jobs are unavailable. If they stayed overdue, no later batch would wait.
-    const bool jobs_follow = queue_.table.fifo() && !claimed.rows.empty();
-    if (!claimed.full && !claimed.rescan_at && !jobs_follow) deadlines_.clear();
-    return claimed;
-}
-
-// Returns when the next batch should start, or Time::max() if no job is due.
-BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_t batch_size) try {
-    // The count needs every shard. Without it, the healthy ones run their jobs at once.
-    if (queue_.shards &&
-        std::ranges::any_of(all_buckets, [&](Bucket one) { return queue_.shards->is_down(one); }))
-        return {};
-    const auto& statement = queue_.plan.due_ids.value();
-    const std::size_t limit = batch_size + in_flight_.size();
-    auto inputs = queue_.inputs(scope);
-    inputs.limit = static_cast<std::int64_t>(limit);
-    auto due = queue_.gate->run([&] {
-        const std::array calls{query::bind(statement, inputs)};
-        return std::move(
-            queue_.database.read(calls, {.lock = std::chrono::milliseconds(250)}).front());
-    });
-    const Time now = Time::clock::now();
-    const auto known = std::exchange(deadlines_, {});
-    Time start = Time::max();
-    for (std::size_t i = 0; i < due.rows(); ++i) {
-        const auto row = query::read_claimed(statement, due, i);
-        if (!row.has_id || in_flight_.contains(row.content.id)) continue;
-        const auto seen = known.find(row.content.id);
-        const Time deadline = seen != known.end() ? seen->second : now + max_wait_;
-        deadlines_.emplace(row.content.id, deadline);
-        start = std::min(start, deadline);
-    }
-    return deadlines_.size() >= batch_size || due.rows() >= limit ? now : start;
-} catch (const Error&) {
-    if (!queue_.shards) throw;
-    return {};
-}
-
 namespace {
 
 // A subscription with a shorter poll interval polls by itself: the IdlePoller is too imprecise.
 constexpr auto min_shared_poll_interval = 500ms;
-
-// A receiver's workers only claim and release. With row and advisory locks, each claims one job.
-std::size_t worker_count(const SubscriptionOptions& options) {
-    constexpr std::size_t for_receivers = 16;
-    return options.inbox ? for_receivers : options.workers;
-}
-
-struct IsolationOfProcess {
-    std::shared_ptr<SuspectIsolation> shared = std::make_shared<SuspectIsolation>();
-};
-
-SchedulerConfig scheduler_config(
-    const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
-    const admission::Terms& terms) {
-    const auto& options = *config.options;
-    const ClaimStrategy strategy = queue.table.strategy();
-    const auto& limits = queue.table.attempt_limits();
-    const auto limit = limits.upper_bound(1); // a batch handler has at most one
-    return {
-        .workers = worker_count(options),
-        .max_in_flight = options.max_in_flight,
-        .batch_size = queue.batch,
-        .batch_bytes = options.batch_bytes,
-        // Citus plans every statement again, which costs as much as claiming 150 jobs.
-        .max_window = PrefetchWindow::max_jobs * (queue.table.bucketed() ? 4 : 1),
-        .max_prefetch = claims.max_prefetch(),
-        .max_concurrent_claims =
-            claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),
-        .single_fifo_group = config.reads_one_fifo_group(),
-        .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
-        // Otherwise a job that fails its batches would kill the heads of other groups.
-        .unshared_attempt =
-            queue.table.fifo() && limit != limits.end() ? std::optional(*limit) : std::nullopt,
-        .drains = options.drain,
-        .pulled = options.inbox != nullptr,
-        .terms = terms,
-        .poll_interval = options.poll_interval,
-        .poison =
-            {.attempt_limits =
-                 strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
-                     ? std::set<int>()
-                     : limits,
-             .has_crash_marker = queue.table.has_crash_marker(),
-             .window = 1min + 2 * queue.lease},
-        .isolation = db::process_local<IsolationOfProcess>().shared,
-        .seed = std::random_device{}()};
-}
-
-std::size_t size_in_bytes(const Content& content) {
-    std::size_t size = size_of(content.payload) + content.headers.size();
-    for (const auto& value : content.row) size += size_of(value);
-    return size;
-}
 
 } // namespace
 
@@ -149,8 +41,8 @@ Consumer::Consumer(
           scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
       workers_(
           {.max_workers = worker_count(*config.options),
-           .polls_itself = config.options->drain || inbox_ != nullptr || batch_wait_.enabled() ||
-                           config.options->readiness_check ||
+           .polls_itself = config.options->drain || inbox_ != nullptr ||
+                           claimer_.waits_for_batches() || config.options->readiness_check ||
                            config.options->poll_interval < min_shared_poll_interval},
           context_.threads, context_.idle_workers, [this] { work(); }) {
     const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
@@ -229,7 +121,7 @@ void Consumer::work() {
         } else if (auto* claim = std::get_if<Scheduler::Claim>(&action)) {
             prepare_claim(*claim, now);
             lock.unlock();
-            auto reply = send_claim(*claim, nullptr);
+            auto reply = claimer_.send(*claim, nullptr);
             lock.lock();
             finish_claim(lock, *claim, std::move(reply));
         } else {
@@ -245,26 +137,9 @@ void Consumer::work() {
 
 void Consumer::run_task(Lock& lock, JobList jobs) {
     lock.unlock();
-    std::optional<std::chrono::nanoseconds> handler_time;
-    std::optional<Completer::Chained> chained;
-    try {
-        SmallVector<Execution, 1> executions;
-        for (const auto& job : jobs) {
-            const bool is_behind = job->follows() && executions.back().decision;
-            executions.push_back(
-                {.job = &as_job(job),
-                 .decision = is_behind ? Decision{} : policy_.before_run(as_job(job))});
-        }
-        handler_time = executor_.run(executions);
-        policy_.after_run(executions);
-        chained = completer_.complete(executions);
-    } catch (...) { // out of memory, or the application's clock threw
-        reporter_.report_error(
-            reporter_.to_error(std::current_exception(), "delivery", jobs.front()->id()));
-        for (const auto& job : jobs) completer_.drop(as_job(job));
-    }
-    std::optional<ClaimReply> reply;
-    if (chained) reply = send_claim(chained->claim, &chained->settlement);
+    auto [handler_time, chained] = runner_.run(jobs);
+    std::optional<Claimer::Reply> reply;
+    if (chained) reply = claimer_.send(chained->claim, &chained->settlement);
     lock.lock();
     scheduler_.task_finished(jobs, handler_time);
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
@@ -275,7 +150,11 @@ void Consumer::receive(std::size_t max, Time deadline) {
     for (Time now = Time::clock::now();; now = Time::clock::now()) {
         if (const auto jobs = scheduler_.pull(max, now); !jobs.empty()) {
             dispatch(now); // the next claim need not wait for the decoding
-            if (hand_over(lock, jobs) > 0) return;
+            lock.unlock();
+            const std::size_t kept = runner_.hand_over(jobs);
+            lock.lock();
+            scheduler_.handed_over(jobs);
+            if (kept > 0) return;
         } else if (now >= deadline || scheduler_.stopping() || scheduler_.drained()) {
             scheduler_.leave_demand(max);
             return dispatch(now);
@@ -286,31 +165,6 @@ void Consumer::receive(std::size_t max, Time deadline) {
             scheduler_.remove_demand(max);
         }
     }
-}
-
-// Returns how many of the jobs the handler has kept.
-std::size_t Consumer::hand_over(Lock& lock, const JobList& jobs) {
-    lock.unlock();
-    std::size_t kept = 0;
-    for (const auto& scheduled : jobs) {
-        Job& job = as_job(scheduled);
-        Execution execution{
-            .job = &job, .decision = Decision{.reason = Decision::Reason::no_resources}};
-        try {
-            if (!supervisor_.must_read(job)) execution.decision = policy_.before_run(job);
-            static_cast<void>(executor_.run({&execution, 1}));
-            policy_.after_run({&execution, 1});
-            if (execution.decision)
-                completer_.complete_later(job, *execution.decision);
-            else
-                ++kept;
-        } catch (...) { // out of memory, or shutdown has released the job
-            completer_.drop(job);
-        }
-    }
-    lock.lock();
-    scheduler_.handed_over(jobs);
-    return kept;
 }
 
 // The descriptor is also readable while there is no demand, because only a call can create that.
@@ -341,58 +195,10 @@ bool Consumer::has_ended() const {
 }
 
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
-    if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
-    if (delivery_history_.update_exclusions(now, claim.exclusions)) claims_->wake();
+    if (claimer_.prepare(claim, scheduler_.jobs(), now)) claims_->wake();
 }
 
-// Claims jobs. If `settlement` is not null, sends it first, in the same round trip if possible.
-Consumer::ClaimReply Consumer::send_claim(
-    Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
-    if (const auto& check = config_.options->readiness_check) check();
-    const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
-    const Time sent = Time::clock::now();
-    const admission::Admission::Request request{
-        claim.limit, shutdown_.get_token(), threshold, std::move(claim.exclusions), claim.max_wait};
-    auto claimed = settlement != nullptr
-                       ? admission_.settle_and_claim(std::move(*settlement), request)
-                       : batch_wait_.claim(admission_, request);
-    if (!claimed) return Scheduler::ClaimFailure::not_sent;
-    claim_errors_.claim_succeeded();
-    Scheduler::ClaimResult result{
-        .full = claimed->full, .blocked = claimed->blocked, .rescan_at = claimed->rescan_at};
-    for (auto& held : claimed->rows) {
-        result.bytes += size_in_bytes(held->content);
-        auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
-        if (config_.attach) job->attach(config_.attach(job->content, false));
-        result.jobs.push_back(std::move(job));
-    }
-    // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
-    for (std::size_t i = 0; inbox_ != nullptr && i < result.jobs.size(); ++i) {
-        const Job& job = as_job(result.jobs[i]);
-        if (claim::failure_of([&] { static_cast<void>(supervisor_.is_named_now(job)); })) break;
-        if (auto* attachment = job.attachment())
-            static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
-    }
-    for (auto& held : claimed->rejected) {
-        const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
-        if (claimed->evaded_scope) delivery_history_.delay(*job, 1s);
-        result.rejected.push_back(job);
-    }
-    if (claim.isolated && !result.jobs.empty() && result.jobs.front()->lease_expired())
-        reporter_.warn(fmt::format(
-            "job {} may have crashed its last worker, so this process starts no other job beside it",
-            rowq::to_string(result.jobs.front()->id())));
-    if (!result.jobs.empty() && !shutdown_.stop_requested())
-        reporter_.report(
-            {.kind = Event::Kind::claimed,
-             .count = result.jobs.size(),
-             .claim_time = std::chrono::duration_cast<Job::Duration>(Time::clock::now() - sent)});
-    return result;
-} catch (...) {
-    return claim_errors_.claim_failed(reporter_.to_error(std::current_exception(), "claim"));
-}
-
-void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply) {
+void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply) {
     const Time now = Time::clock::now();
     if (!std::exchange(has_claimed_, true)) changed_.notify_all();
     auto* result = std::get_if<Scheduler::ClaimResult>(&reply);

@@ -4,11 +4,13 @@
 #include "admission/admission.hpp"
 #include "claim/claims.hpp"
 #include "consume/claim_errors.hpp"
+#include "consume/claimer.hpp"
 #include "consume/completer.hpp"
 #include "consume/queue_inspector.hpp"
 #include "consume/scheduler.hpp"
 #include "consume/shared_pool.hpp"
 #include "consume/subscription_config.hpp"
+#include "consume/task_runner.hpp"
 #include "consume/worker_threads.hpp"
 
 #include <rowq/health.hpp>
@@ -18,44 +20,12 @@
 #include <condition_variable>
 #include <functional>
 #include <future>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <utility>
 
 namespace rowq::detail::consume {
-
-// Postpones claims until a batch is full or a job has waited long enough.
-// Waiting jobs stay unclaimed in the table. They hold no lease, lock or connection and lose no
-// attempt in a crash, and several processes do not split them into partial batches.
-//
-// Not thread safe: the subscription must send one claim at a time.
-class BatchWait {
-public:
-    BatchWait(const claim::Queue& queue, std::chrono::milliseconds max_wait) noexcept
-        : queue_(queue), max_wait_(max_wait) {}
-
-    [[nodiscard]] bool enabled() const noexcept { return queue_.plan.due_ids.has_value(); }
-
-    // Call before each claim. Without a lease, a job in flight still looks due in the table.
-    void set_in_flight(std::set<Id> ids) noexcept { in_flight_ = std::move(ids); }
-
-    // Claims jobs, unless the batch should wait. The result then says when to claim again.
-    [[nodiscard]] admission::Admission::Result claim(
-        admission::Admission& admission, const admission::Admission::Request& request);
-
-private:
-    using Time = std::chrono::steady_clock::time_point;
-
-    [[nodiscard]] Time poll_start_time(const claim::Scope& scope, std::size_t batch_size);
-
-    const claim::Queue& queue_;
-    std::chrono::milliseconds max_wait_;
-    std::set<Id> in_flight_;
-    std::map<Id, Time> deadlines_; // of the jobs that were due in the last poll
-};
 
 // What the consumers of one broker share.
 struct BrokerContext {
@@ -71,7 +41,7 @@ struct BrokerContext {
 
 // Owns the mutex around a Scheduler and performs its actions outside that mutex. The workers drive
 // the scheduler themselves, so there is no dispatcher thread. A job flows one way:
-// claim -> Scheduler -> Executor -> Completer. Thread safe.
+// Claimer -> Scheduler -> TaskRunner -> Completer. Thread safe.
 class Consumer final : private Completer::Listener {
 public:
     using Time = Scheduler::Time;
@@ -152,17 +122,14 @@ public:
 
 private:
     using Lock = std::unique_lock<std::mutex>;
-    using ClaimReply = std::variant<Scheduler::ClaimResult, Scheduler::ClaimFailure>;
 
     [[nodiscard]] claim::ClaimCallbacks claim_callbacks();
 
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();
     void run_task(Lock& lock, JobList jobs);
-    [[nodiscard]] std::size_t hand_over(Lock& lock, const JobList& jobs);
     void prepare_claim(Scheduler::Claim& claim, Time now); // needs the lock
-    [[nodiscard]] ClaimReply send_claim(Scheduler::Claim& claim, claim::FinishedJob* settlement);
-    void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
+    void finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply);
     void inspect_queue(bool idle, WakeEpoch epoch);
     void report_unless_stopping(const Error& error) const;
     [[nodiscard]] JobList started_jobs() const;
@@ -188,9 +155,7 @@ private:
     ClaimErrors claim_errors_;
     std::unique_ptr<claim::Claims> claims_;
     admission::Admission admission_;
-    BatchWait batch_wait_{queue_, config_.options->batch_wait};
     QueueInspector inspector_{queue_, reporter_};
-    Executor executor_{config_.handler, config_.policies, queue_, reporter_};
     JobSupervisor supervisor_{config_, queue_, reporter_, [this] { return started_jobs(); }};
     DeliveryHistory delivery_history_;
     OutcomePolicy policy_;
@@ -198,6 +163,9 @@ private:
     // Jobs hold weak_ptrs to this non-owning pointer; join() waits until no job is using it.
     std::shared_ptr<Completer> completer_handle_;
     std::future<void> completer_unused_;
+    Claimer claimer_{config_,       queue_,    admission_,        delivery_history_,    supervisor_,
+                     claim_errors_, reporter_, completer_handle_, shutdown_.get_token()};
+    TaskRunner runner_{config_, queue_, supervisor_, policy_, completer_, reporter_};
 
     std::shared_ptr<SharedPool> pool_;
     std::mutex own_mutex_;

@@ -68,22 +68,20 @@ JobCanceller::JobCanceller(
       limits_(limits),
       statements_(sql::cancel_statements(view, effect)),
       shards_(std::move(shards)) {
-    if (!shards_ && t_.table.bucketed())
-        shards_ = std::make_shared<query::ShardMap>(database, t_.table);
+    if (!shards_) shards_ = std::make_shared<query::ShardMap>(database, t_.table);
 }
 
-std::optional<Bucket> JobCanceller::bucket_of(const Id& id) const {
-    if (!shards_) return Bucket{0};
-    auto& bucket = buckets_[id];
-    if (!bucket) bucket = shards_->bucket_of(id, limits_);
-    return bucket;
+std::optional<Shard> JobCanceller::shard_of(const Id& id) const {
+    auto& shard = known_shards_[id];
+    if (!shard) shard = shards_->shard_of(id, limits_);
+    return shard;
 }
 
 JobCanceller::Attempt JobCanceller::look(
     const Id& id, std::int64_t fingerprint, Timestamp now) const {
-    const auto bucket = bucket_of(id);
-    if (!bucket) return {CancelResult::not_found};
-    const auto find = query::bind(statements_.find, {.now = now, .id = id, .bucket = *bucket});
+    const auto shard = shard_of(id);
+    if (!shard) return {CancelResult::not_found};
+    const auto find = query::bind(statements_.find, {.now = now, .id = id, .shard = *shard});
     return examine(database_.read({&find, 1}, limits_).front(), fingerprint);
 }
 
@@ -105,13 +103,12 @@ JobCanceller::Attempt JobCanceller::attempt(
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
     query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
-    const Bucket bucket = bucket_of(id).value();
-    inputs.bucket = bucket;
+    const Shard shard = shard_of(id).value();
+    inputs.shard = shard;
     ClaimGuard guard(database_, t_);
     bool changed = false;
     const auto change = [&](db::Transaction& transaction) {
-        if (shards_ && !effects.empty())
-            shards_->require_two_phase_commit(query::run_in(transaction), bucket);
+        if (!effects.empty()) shards_->require_two_phase_commit(query::run_in(transaction), shard);
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();

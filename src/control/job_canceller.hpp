@@ -41,9 +41,9 @@ public:
         const CancelRequest& request, const SharedState& tables, Timestamp now) const;
 
 private:
-    // 0 if the table has no buckets, and empty if none has the job. Remembers the answer, so that
+    // 0 if the table has no shards, and empty if none has the job. Remembers the answer, so that
     // later calls need only the job's own node, even once the job is deleted.
-    [[nodiscard]] std::optional<Bucket> bucket_of(const Id& id) const;
+    [[nodiscard]] std::optional<Shard> shard_of(const Id& id) const;
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
 
     db::Database& database_;
@@ -51,8 +51,8 @@ private:
     sql::CancelEffect effect_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
-    std::shared_ptr<query::ShardMap> shards_; // null without buckets
-    mutable std::map<Id, std::optional<Bucket>> buckets_;
+    std::shared_ptr<query::ShardMap> shards_;
+    mutable std::map<Id, std::optional<Shard>> known_shards_;
 };
 
 // A JobCanceller for the jobs of a subscription, whatever its filter.

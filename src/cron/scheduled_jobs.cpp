@@ -41,7 +41,7 @@ ScheduledJobs::ScheduledJobs(db::Database& database, TableSpec table, db::RunOpt
       dialect_(sql::dialect_for(database.kind())),
       table_(std::move(table)),
       limits_(limits) {
-    if (table_.bucketed()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
+    if (table_.sharded()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
     const auto statement = dialect_.catalog_columns(table_);
     const auto call = query::bind(statement, {});
     const auto rows = std::move(database_.read({&call, 1}, limits_).front());
@@ -100,9 +100,9 @@ void ScheduledJobs::check(const Schedule& schedule) const {
 std::optional<Id> ScheduledJobs::insert(
     db::Transaction& transaction, const Schedule& schedule, std::span<const Timestamp> runs,
     Timestamp now) const {
-    const auto buckets = shards_ ? shards_->node_for_new_jobs().buckets : std::vector<Bucket>();
+    const auto shards = shards_ ? shards_->node_for_new_jobs().shards : std::vector<Shard>();
     if (shards_) // the schedule's row is on the coordinator
-        shards_->require_two_phase_commit(query::run_in(transaction), buckets.front());
+        shards_->require_two_phase_commit(query::run_in(transaction), shards.front());
     std::optional<Id> id;
     for (const auto run : runs) {
         auto options = push_options(schedule, run);
@@ -113,7 +113,7 @@ std::optional<Id> ScheduledJobs::insert(
 
         const ColumnValues columns(table_, schedule.queue, options, 1);
         auto shape = columns.shape();
-        shape.buckets = buckets;
+        shape.shards = shards;
         auto values = columns.of_job({scheduled_payload(schedule.payload)});
         if (needs_value(Role::attempt)) {
             shape.columns.push_back(table_.column(Role::attempt));

@@ -51,7 +51,7 @@ private:
     TableSpec table_;
     db::RunOptions limits_;
     sql::Catalog catalog_;
-    std::shared_ptr<query::ShardMap> shards_; // null without buckets
+    std::shared_ptr<query::ShardMap> shards_; // null without shards
 };
 
 } // namespace rowq::detail::cron

@@ -27,13 +27,13 @@ std::string dead_letter_table(const Request& request) {
 namespace {
 
 Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalog) {
-    if (!table.bucketed()) return {};
+    if (!table.sharded()) return {};
     Findings findings;
-    const auto* bucket = catalog.find(table.column(Role::bucket));
-    if (bucket != nullptr && !sql::is_bucket_column(bucket))
+    const auto* shard = catalog.find(table.column(Role::bucket));
+    if (shard != nullptr && !sql::is_bucket_column(shard))
         findings.push_back(
             {ErrorCode::schema,
-             fmt::format("column \"{}\" is not defined as a bucket column", bucket->name),
+             fmt::format("column \"{}\" is not defined as a bucket column", shard->name),
              "copy its definition from \"rowq init --with distributed --print\""});
     const auto* key = table.keyed() ? catalog.find(table.column(Role::partition_key)) : nullptr;
     if (key != nullptr && key->type != "text")

@@ -252,11 +252,11 @@ std::optional<Finding> check_not_view(const std::string& name, const sql::Catalo
         "describe the table behind this view, with the view's condition as its where"};
 }
 
-// Each statement on a table with buckets names the job's bucket too.
+// Each statement on a table with shards names the job's shard too.
 std::optional<Finding> check_unique_id(const sql::TableSql& t) {
     const auto& id = t.table.column(Role::id);
     std::vector key{id};
-    if (t.table.bucketed()) key.push_back(t.table.column(Role::bucket));
+    if (t.table.sharded()) key.push_back(t.table.column(Role::bucket));
     if (auto error = check_not_view(t.table.name(), t.catalog)) return error;
     if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique(key))
         return std::nullopt;

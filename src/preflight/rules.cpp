@@ -26,7 +26,7 @@ constexpr Feature advisory{"the advisory strategy", claims_by<ClaimStrategy::adv
 
 constexpr Feature queues{"a queue column", [](auto& r) { return r.table.has(Role::queue); }};
 constexpr Feature keys{"a partition key column", [](auto& r) { return r.table.keyed(); }};
-constexpr Feature buckets{"a bucket column", [](auto& r) { return r.table.bucketed(); }};
+constexpr Feature shards{"a bucket column", [](auto& r) { return r.table.sharded(); }};
 constexpr Feature null_queue{"null_queue", [](auto& r) { return !r.table.null_queue().empty(); }};
 constexpr Feature row_json{"row_json", [](auto& r) { return r.table.row_json(); }};
 constexpr Feature running{"a running status", [](auto& r) { return r.table.writes_running(); }};
@@ -117,7 +117,7 @@ constexpr auto all_rules = std::to_array<Rule>({
     {keep_dead, needs, dead_state, "", "describe a failed_at column or a dead status"},
     {custom_lock, needs, advisory, "", "give the table a lock_key"},
     {custom_renew, needs, lease, "", "describe a locked_until column"},
-    {buckets, needs, postgres, "", "leave it out of the description"},
+    {shards, needs, postgres, "", "leave it out of the description"},
 
     {fair, excludes, fifo, "turns would change the queue's order", "use order by key"},
     {weights, excludes, by_key, "an ordered key runs one job at a time", "remove the weights"},
@@ -153,15 +153,15 @@ constexpr auto all_rules = std::to_array<Rule>({
      "use a concurrency limit of 1 per key"},
 
     // These rules of Citus also apply on plain PostgreSQL, so that development and production agree.
-    {row_lock, excludes, buckets, "Citus loses row locks when it moves a shard", use_leases},
-    {advisory, excludes, buckets, "Citus takes the locks on connections of its own", use_leases},
-    {ordering, excludes, buckets, "Citus cannot run the claims that lock a FIFO group",
+    {row_lock, excludes, shards, "Citus loses row locks when it moves a shard", use_leases},
+    {advisory, excludes, shards, "Citus takes the locks on connections of its own", use_leases},
+    {ordering, excludes, shards, "Citus cannot run the claims that lock a FIFO group",
      "use a concurrency limit of 1 per key"},
-    {fair, excludes, buckets, "the buckets take turns instead of the keys", "use a limit per key"},
-    {isolation, excludes, buckets, "Citus has no snapshot across nodes", "declare read_committed"},
-    {custom_sql, excludes, buckets, "it cannot name a job's bucket", "use an ordinary table"},
-    {dead_table, excludes, buckets, "the move would span shards", "use the dead state"},
-    {running, excludes, buckets, "the search for expired leases would span shards",
+    {fair, excludes, shards, "the buckets take turns instead of the keys", "use a limit per key"},
+    {isolation, excludes, shards, "Citus has no snapshot across nodes", "declare read_committed"},
+    {custom_sql, excludes, shards, "it cannot name a job's bucket", "use an ordinary table"},
+    {dead_table, excludes, shards, "the move would span shards", "use the dead state"},
+    {running, excludes, shards, "the search for expired leases would span shards",
      "leave the running value out; the lease shows that a job is running"},
 
     // With several writers, a feature is safe if any two operations that must exclude each other

@@ -115,7 +115,7 @@ std::optional<CitusTable> read_citus_table(db::Database& database, const TableSp
     const auto column = as_text(found.at(0, 0)).value_or("");
     return CitusTable{
         .column = column,
-        .by_bucket = table.bucketed() && column == table.column(Role::bucket),
+        .by_bucket = table.sharded() && column == table.column(Role::bucket),
         .single_copy = as_bool(found.at(0, 1)) == true,
         .on_coordinator = as_bool(found.at(0, 2)) == true,
         .shares_control_tables = as_bool(found.at(0, 3)) == true};

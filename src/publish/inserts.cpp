@@ -76,7 +76,7 @@ Inserts::Chunk Inserts::chunk(
         if (single_row == nullptr || per_job) {
             auto wanted = columns.shape();
             wanted.per_job = per_job;
-            wanted.buckets = buckets;
+            wanted.shards = shards;
             if (!keyed.empty()) wanted.slot = keyed[next].slot ? sql::Slot::given : sql::Slot::last;
             if (wanted != shape) join();
             shape = std::move(wanted);

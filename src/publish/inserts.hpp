@@ -63,7 +63,7 @@ struct Inserts {
     std::optional<sql::Statement> id_step = t.dialect.id_step();
     sql::Statement id_format = t.statement(""); // for query::decode_id()
     std::uint64_t step = 1;
-    std::vector<Bucket> buckets = {};         // see sql::InsertShape::buckets
+    std::vector<Shard> shards = {};           // see sql::InsertShape::shards
     const sql::Catalog* catalog = &t.catalog; // empty, except in unique pushes
 };
 

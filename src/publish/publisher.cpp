@@ -265,20 +265,20 @@ std::ptrdiff_t PublisherCore::Push::jobs_with_keys() const {
 
 void PublisherCore::Push::choose_node() {
     auto node = state_.shards->node_for_new_jobs();
-    inserts_.buckets = std::move(node.buckets);
+    inserts_.shards = std::move(node.shards);
     is_remote_ = !node.is_local;
 }
 
-// Jobs without a key may go to any bucket, so they avoid a node that fails and a shard that is locked.
+// Jobs without a key may go to any shard, so they avoid a node that fails and a shard that is locked.
 // Returns false if nothing was written.
 bool PublisherCore::Push::try_nodes(const db::Database::Work& work) {
     if (session_ || handler_ != nullptr || jobs_with_keys() > 0) return false;
     constexpr int max_tries = 5;
     const db::RunOptions options{.lock = std::chrono::milliseconds(250), .grows_pool = true};
     for (int i = 0; i < max_tries; ++i) try {
-            query::ShardMap::run(
-                state_.shards.get(), inserts_.buckets.front(), options,
-                [&](const auto& limits) { return database_->transact(work, limits); });
+            state_.shards->run(inserts_.shards.front(), options, [&](const auto& limits) {
+                return database_->transact(work, limits);
+            });
             return true;
         } catch (const Error& error) {
             if (error.outcome_unknown() || (!error.connection_lost() && !error.retryable())) throw;
@@ -339,13 +339,13 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
             }
         }
     };
-    auto encoded_for = inserts_.buckets;
+    auto encoded_for = inserts_.shards;
     bool retry = false;
     const auto work = [&](db::Transaction& transaction) {
         ids.clear();
         streamed = 0;
         if ((std::exchange(retry, true) && !single_chunk) ||
-            std::exchange(encoded_for, inserts_.buckets) != inserts_.buckets)
+            std::exchange(encoded_for, inserts_.shards) != inserts_.shards)
             chunk = inserts_.chunk(next = 0, count);
         while (next < count) {
             read_ids(transaction.run(std::exchange(chunk.calls, {})));
@@ -454,13 +454,12 @@ PublisherCore::PublisherCore(
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker, table);
-    if (table.bucketed())
-        state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
+    if (table.sharded()) state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())
         state_->reject("the table has no queue column: omit the queue name");
-    if (row_mode && table.bucketed() && table.keyed())
+    if (row_mode && table.sharded() && table.keyed())
         state_->reject(
             "row mode cannot publish partition keys to a table with buckets: describe a payload "
             "column, and set the key in the push options");
@@ -497,7 +496,7 @@ std::vector<Id> PublisherCore::push(
 std::vector<PushResult> PublisherCore::push_unique(
     const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
     const UniqueOptions& options) {
-    if (state_->table.bucketed())
+    if (state_->table.sharded())
         state_->reject(
             "unique keys are not supported on a table with buckets, because no index spans them: keep "
             "unique jobs in a table that is not distributed");

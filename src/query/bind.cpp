@@ -5,7 +5,6 @@
 #include "base/value_conversions.hpp"
 #include "base/worker_name.hpp"
 #include "query/json_columns.hpp"
-#include "sql/buckets.hpp"
 #include "sql/column_types.hpp"
 
 #include <rowq/error.hpp>
@@ -79,7 +78,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::cursor_order: return cursor(inputs).order;
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::key: return inputs.key;
-    case sql::Parameter::bucket: return std::int64_t{inputs.bucket};
+    case sql::Parameter::shard: return std::int64_t{inputs.shard};
     case sql::Parameter::partition_keys: return list_or_null(inputs.partition_keys);
     case sql::Parameter::held_groups: return list_or_null(inputs.held_groups);
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
@@ -151,8 +150,8 @@ void read_output(
     case sql::Output::queue: row.content.queue = as_text(value).value_or(""); break;
     case sql::Output::kind: row.content.kind = as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
-    case sql::Output::bucket:
-        row.content.bucket = static_cast<Bucket>(as_integer(value).value_or(0));
+    case sql::Output::shard:
+        row.content.shard = static_cast<Shard>(as_integer(value).value_or(0));
         break;
     case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
@@ -282,17 +281,6 @@ Position position_of(const sql::Statement& statement, const db::Result& result, 
             position.id = decode_id(statement, value).value_or(Id{});
     }
     return position;
-}
-
-void require_two_phase_commit(
-    const RunCall& run, const sql::TableSql& t, Bucket bucket, std::span<const Bucket> among) {
-    if (among.size() < 2) among = all_buckets;
-    const auto position =
-        static_cast<std::size_t>(std::ranges::find(among, bucket) - among.begin());
-    const Bucket successor = among[(position + 1) % among.size()];
-    const std::vector<Id> buckets{std::int64_t{bucket}, std::int64_t{successor}};
-    const auto statement = sql::update_nothing_in_buckets(t);
-    run(bind(statement, {.ids = t.dialect.list_of(buckets)}));
 }
 
 std::shared_ptr<const Failure> failure_record(

@@ -5,8 +5,8 @@
 #include "sql/plan.hpp"
 #include "sql/statement.hpp"
 #include "sql/table_sql.hpp"
-#include "table/buckets.hpp"
 #include "table/description.hpp"
+#include "table/shards.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/value.hpp>
@@ -86,7 +86,7 @@ struct Inputs {
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
     Value key = {};
-    Bucket bucket = 0;
+    Shard shard = 0;
     std::string stamp = {};
     Timestamp claimed_at{};
 };
@@ -142,17 +142,6 @@ void append_claimed(
 // Returns a result row's cursor. Unlike read_claimed(), does not move values out of `result`.
 [[nodiscard]] Position position_of(
     const sql::Statement& statement, const db::Result& result, std::size_t row);
-
-// Makes a transaction on Citus atomic across the coordinator's ordinary tables and the job table.
-// Citus ignores ordinary tables when it decides whether a commit needs two phases. A transaction that
-// writes to them and to one shard commits on the data node first, so a crash can lose the rest. This
-// prevents that with an empty write to two shards. The table must have buckets.
-//
-// The write locks the shards of `bucket` and its successor in `among` against other writes to several
-// shards. Call this before locking a job's row, because bulk changes take their locks in that order.
-void require_two_phase_commit(
-    const RunCall& run, const sql::TableSql& t, Bucket bucket,
-    std::span<const Bucket> among = all_buckets);
 
 // Builds what rowq writes to a job's failure columns.
 struct FailedAttempt {

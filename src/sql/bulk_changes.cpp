@@ -47,9 +47,9 @@ BulkStatements bulk_change(
     // The changes repeat the condition, because a row in another partition may have the same id.
     const Sql batch = where_in_bulk_batch(t, condition, key);
     const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.hinted(key) + batch;
-    // Citus cannot lock rows in several shards. Tables with buckets use leases, which `condition`
+    // Citus cannot lock rows in several shards. Tables with shards use leases, which `condition`
     // tests, so the changes are safe without locks.
-    const auto locking = t.table.bucketed() ? "" : t.lock_or_skip(effect);
+    const auto locking = t.table.sharded() ? "" : t.lock_or_skip(effect);
     BulkStatements statements{
         find(""),
         find(t.id + " > " + Parameter::cursor_id),

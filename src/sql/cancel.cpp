@@ -36,15 +36,14 @@ Sql cancel_change(const TableSql& t, CancelEffect effect, const CatalogIndex* in
 Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
     const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
     return t.statement(
-        separated({cancel_change(t, effect), attempt}, ", ") +
-        where_claimed_row(for_one_bucket(t)));
+        separated({cancel_change(t, effect), attempt}, ", ") + where_claimed_row(for_one_shard(t)));
 }
 
 CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     const TableSql& t = view.t;
     const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
     const Sql row = where(
-        {for_one_bucket(t).in_bucket, t.equals(Role::id, Parameter::id),
+        {for_one_shard(t).in_shard, t.equals(Role::id, Parameter::id),
          filter.empty() ? filter : filter + " IS TRUE"});
     const Sql unleased = has_no_active_lease(t);
     const Sql columns = separated(

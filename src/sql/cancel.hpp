@@ -21,7 +21,7 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 // The change as the settlement of the worker that holds the job.
 [[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);
 
-// Statements on the job Parameter::id, in Parameter::bucket if the table has buckets.
+// Statements on the job Parameter::id, in Parameter::shard if the table has shards.
 struct CancelStatements {
     // Selects the job's id, its JobState, whether it has an active lease, its created_at, the
     // beginning of its payload and its queue.

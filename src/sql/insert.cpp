@@ -52,14 +52,14 @@ std::optional<Parameter> written(
 }
 
 // Refers to the partition key of the row `row`, which must be 0 if the rows share it.
-std::string inserted_bucket(
+std::string inserted_shard(
     const Dialect& dialect, const TableSpec& table, const std::vector<WrittenColumn>& values,
-    std::size_t row, std::span<const Bucket> buckets) {
+    std::size_t row, std::span<const Shard> shards) {
     for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
         if (values[i].name == table.column(Role::partition_key))
-            return bucket_of_new_job(dialect.placeholder(row * values.size() + i + 1), buckets);
+            return shard_of_new_job(dialect.placeholder(row * values.size() + i + 1), shards);
     }
-    return bucket_of_new_job("", buckets);
+    return shard_of_new_job("", shards);
 }
 
 } // namespace
@@ -81,7 +81,7 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
-    if (table.bucketed()) columns.push_back(t.column(Role::bucket));
+    if (table.sharded()) columns.push_back(t.column(Role::bucket));
     if (shape.slot != Slot::none)
         columns.insert(columns.end(), {t.column(Role::unique_key), t.column(Role::unique_slot)});
     Sql text;
@@ -94,9 +94,9 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
         std::vector<Sql> list;
         for (const auto& column : values)
             list.emplace_back(column.value, column.time, shape.shares(column.value));
-        if (table.bucketed())
+        if (table.sharded())
             list.emplace_back(
-                inserted_bucket(dialect, table, values, shape.per_job ? row : 0, shape.buckets));
+                inserted_shard(dialect, table, values, shape.per_job ? row : 0, shape.shards));
         const Sql data(Parameter::data, false);
         if (shape.slot != Slot::none)
             list.insert(list.end(), {data, shape.slot == Slot::last ? last_slot(t) : data});

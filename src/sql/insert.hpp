@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sql/table_sql.hpp"
-#include "table/buckets.hpp"
+#include "table/shards.hpp"
 
 namespace rowq::detail::sql {
 
@@ -18,8 +18,8 @@ struct InsertShape {
     bool id = false;
     std::vector<std::string> columns = {}; // written last, each as a Parameter::data
     Slot slot = Slot::none;
-    bool per_job = false;             // each row has its own queue and options
-    std::vector<Bucket> buckets = {}; // where jobs without a partition key may go; empty: anywhere
+    bool per_job = false;           // each row has its own queue and options
+    std::vector<Shard> shards = {}; // where jobs without a partition key may go; empty: anywhere
 
     // True for parameters that all rows of a multi-row insert share.
     [[nodiscard]] bool shares(Parameter parameter) const noexcept {

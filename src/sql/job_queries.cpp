@@ -104,7 +104,7 @@ Statement select_jobs(
     return t.statement(
         "SELECT " + separated(columns, ", ") + " FROM " + t.name +
         where(
-            {t.in_bucket, id_among(t, filter.ids),
+            {t.in_shard, id_among(t, filter.ids),
              condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
 }
 

@@ -104,11 +104,11 @@ std::optional<KeyPlans> key_plans(
         return dialect.plan(table.with_key_scope(scope), catalog, dead_letter).claim;
     };
     const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
-    const TableSql t = for_one_bucket({dialect, by_key, catalog});
+    const TableSql t = for_one_shard({dialect, by_key, catalog});
     const bool by_rows = dialect.index_features().hints;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
     KeySearchPlan search{
-        select_front_keys(for_one_bucket({dialect, table, catalog})),
+        select_front_keys(for_one_shard({dialect, table, catalog})),
         select_key_page(t, " IS NOT NULL"), select_key_page(t, " > " + Parameter::key)};
     if (t.nullable(Role::partition_key))
         search.null_is_due =

@@ -16,11 +16,11 @@ struct LimitSql {
     db::Query upsert_limit;
     db::Query delete_limit; // (queue, per key)
 
-    // (queue, JSON array of [bucket]) -> for each element: the time, version, refill time, shares
-    // and bucket. Only the time and the bucket if there is no row.
+    // (queue, JSON array of [usage row]) -> for each element: the time, version, refill time, shares
+    // and the usage row's id. Only the time and that id if the row does not exist.
     db::Query select_usage;
     db::Query select_usages; // (queue) -> the same, for the first 10,000 rows of keys in use
-    // (queue, JSON array of [bucket, expected version, refill time, shares, expiry], new version).
+    // (queue, JSON array of [usage row, expected version, refill time, shares, expiry], new version).
     // Writes each row that is missing or has the expected version, in the order of the array.
     db::Query swap_usage;
     db::Query prune_usage; // deletes the rows that have expired

@@ -76,7 +76,7 @@ void replace_listed_texts(
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets, sequences, probe] =
+    const auto& [claim, settlement, inspection, custom, due_ids, due_shards, sequences, probe] =
         plan;
     StatementList list;
     list.add_all("claim", claim, sequences);
@@ -93,7 +93,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);
-    list.add("finding buckets with due jobs", due_buckets);
+    list.add("finding buckets with due jobs", due_shards);
     if (const auto* keys = std::get_if<AdvisoryPlan>(&claim))
         list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);

@@ -193,7 +193,7 @@ struct InspectionPlan {
     Statement find_row; // selects a row by id and stamp, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
-    // On a table with buckets it always selects position 0.
+    // On a table with shards it always selects position 0.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
     // If the id column can hold undecodable values: selects the first few due rows that have one.
@@ -228,8 +228,8 @@ struct QueuePlan {
     InspectionPlan inspection;
     CustomStatements custom = {};
     std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
-    std::optional<Statement> due_buckets =
-        {}; // set if TableSpec::bucketed(); see select_due_buckets()
+    std::optional<Statement> due_shards =
+        {}; // set if TableSpec::sharded(); see select_due_shards()
     std::optional<SequencePlan> sequences = {}; // set if TableSpec::has_ordered_batches()
     std::optional<ProbePlan> probe = {}; // set on a server, if claims can start after a cursor
 };

@@ -40,9 +40,9 @@ Sql in_key_scope(const TableSql& t) {
 }
 
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
-    if (!t.has(Role::queue)) return conjunction({t.in_bucket, in_key_scope(t)});
+    if (!t.has(Role::queue)) return conjunction({t.in_shard, in_key_scope(t)});
     return conjunction(
-        {t.in_bucket, in_subscription_queue(t),
+        {t.in_shard, in_subscription_queue(t),
          t.queue_name(t.table.column(Role::queue)) + comparison, in_key_scope(t)});
 }
 

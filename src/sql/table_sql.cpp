@@ -196,7 +196,7 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (table.all_groups()) columns.push_back(group_column());
     if (table.keyed())
         columns.push_back({as_text(column(Role::partition_key)), Output::partition_key});
-    if (table.bucketed()) columns.push_back({column(Role::bucket), Output::bucket});
+    if (table.sharded()) columns.push_back({column(Role::bucket), Output::shard});
     if (const auto& json = table.json_columns()) {
         for (const auto& each : json->headers)
             columns.push_back({readable(each.name), Output::json_column});

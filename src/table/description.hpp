@@ -273,8 +273,8 @@ public:
         return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
-    // True if the jobs are spread over buckets; see table/buckets.hpp.
-    [[nodiscard]] bool bucketed() const noexcept { return has(Role::bucket); }
+    // True if the jobs are spread over shards; see table/shards.hpp.
+    [[nodiscard]] bool sharded() const noexcept { return has(Role::bucket); }
 
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }

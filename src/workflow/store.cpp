@@ -90,7 +90,7 @@ const WorkflowSql& Store::statements(const Read& read_with) {
         return read_with ? read_with(text) : read(text);
     };
     constexpr std::string_view features = "results, dependencies and steps";
-    if (described_.bucketed())
+    if (described_.sharded())
         reject(fmt::format(
             "{} are not supported on a table with buckets: keep such jobs in a table that is not "
             "distributed",

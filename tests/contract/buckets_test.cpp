@@ -1,4 +1,4 @@
-// Tables with buckets, on plain PostgreSQL and on the Citus cluster that ROWQ_TEST_CITUS names.
+// Tables with shards, on plain PostgreSQL and on the Citus cluster that ROWQ_TEST_CITUS names.
 #include "admin/init.hpp"
 #include "sql/plan.hpp"
 #include "support/claiming.hpp"
@@ -58,17 +58,17 @@ private:
     std::string url_;
 };
 
-std::vector<std::string> bucket_servers(bool with_plain) {
+std::vector<std::string> shard_servers(bool with_plain) {
     std::vector<std::string> servers;
     if (with_plain) servers.emplace_back("postgres");
     if (std::getenv("ROWQ_TEST_CITUS") != nullptr) servers.emplace_back("citus");
     return servers;
 }
 
-class Buckets : public testing::TestWithParam<std::string> {
+class Shards : public testing::TestWithParam<std::string> {
 protected:
     void SetUp() override {
-        init_.bucket = init_.key_index = true;
+        init_.sharded = init_.key_index = true;
         init_.distributed = GetParam() == "citus";
         if (init_.distributed) {
             database_ = std::make_unique<CitusSchema>(std::getenv("ROWQ_TEST_CITUS"));
@@ -90,11 +90,11 @@ protected:
     [[nodiscard]] long long count(const std::string& condition = "true") {
         return session().number("SELECT count(*) FROM jobs WHERE " + condition);
     }
-    // Adds jobs as plain SQL does, each in a random bucket unless one is given.
-    void add(int jobs, const std::string& bucket = "", const std::string& queue = "q") {
+    // Adds jobs as plain SQL does, each in a random shard unless one is given.
+    void add(int jobs, const std::string& shard = "", const std::string& queue = "q") {
         session().run(
-            "INSERT INTO jobs (queue, payload" + std::string(bucket.empty() ? "" : ", bucket") +
-            ") SELECT '" + queue + "', CAST(n AS text)" + (bucket.empty() ? "" : ", " + bucket) +
+            "INSERT INTO jobs (queue, payload" + std::string(shard.empty() ? "" : ", bucket") +
+            ") SELECT '" + queue + "', CAST(n AS text)" + (shard.empty() ? "" : ", " + shard) +
             " FROM generate_series(1, " + std::to_string(jobs) + ") AS n");
     }
     [[nodiscard]] std::string start_refusal(
@@ -105,11 +105,11 @@ protected:
         return error ? error->what() : "started";
     }
 
-    // Jobs run in the buckets 8 and 1 when `fail` breaks bucket 1. That must not affect bucket 8.
+    // Jobs run in the shards 8 and 1 when `fail` breaks shard 1. That must not affect shard 8.
     void expect_isolation(
         const std::string& url, const std::function<void()>& fail,
         const std::function<void()>& mend) {
-        for (const char* bucket : {"8", "1"}) add(1, bucket);
+        for (const char* shard : {"8", "1"}) add(1, shard);
         const Id healthy = session().number("SELECT id FROM jobs WHERE bucket = 8");
         Broker worker(url, BrokerOptions().observer(recorder).grace(0s));
         std::atomic<int> running = 0;
@@ -143,10 +143,10 @@ private:
     std::unique_ptr<TestDatabase> database_;
 };
 INSTANTIATE_TEST_SUITE_P(
-    Matrix, Buckets, testing::ValuesIn(bucket_servers(true)),
+    Matrix, Shards, testing::ValuesIn(shard_servers(true)),
     [](const auto& server) { return server.param; });
 
-class BucketsOnCitus : public Buckets {
+class ShardsOnCitus : public Shards {
 protected:
     // The host and port of each node that stores shards.
     [[nodiscard]] Rows data_nodes() {
@@ -154,21 +154,21 @@ protected:
             "SELECT DISTINCT nodename, nodeport FROM pg_dist_shard_placement JOIN pg_dist_shard"
             " USING (shardid) WHERE logicalrelid = CAST('jobs' AS regclass) ORDER BY 1, 2");
     }
-    [[nodiscard]] std::string url_of_node(int bucket) {
+    [[nodiscard]] std::string url_of_node(int shard) {
         return database().url() +
                session().one(
                    "SELECT format('&host=%s&port=%s', nodename, nodeport) FROM pg_dist_shard_placement"
                    " WHERE shardid = get_shard_id_for_distribution_column('jobs', " +
-                   std::to_string(bucket) + ")");
+                   std::to_string(shard) + ")");
     }
-    // A direct session with the data node of `bucket`, whose open transaction has locked that shard.
-    [[nodiscard]] std::unique_ptr<Session> lock_shard(int bucket) {
+    // A direct session with the data node of `shard`, whose open transaction has locked that shard.
+    [[nodiscard]] std::unique_ptr<Session> lock_shard(int shard) {
         const auto shard =
             session()
                 .rows(
                     "SELECT nodename, nodeport, shardid FROM pg_dist_shard_placement"
                     " WHERE shardid = get_shard_id_for_distribution_column('jobs', " +
-                    std::to_string(bucket) + ")")
+                    std::to_string(shard) + ")")
                 .at(0);
         auto holder =
             connect_to_postgres(database().url() + "&host=" + shard[0] + "&port=" + shard[1]);
@@ -188,28 +188,28 @@ protected:
         work();
         return session().number("SELECT count(*) FROM pg_dist_transaction") > 0;
     }
-    void move_shard(int bucket, const std::string& mode) {
+    void move_shard(int shard, const std::string& mode) {
         session().run(
             "SELECT citus_move_shard_placement(shardid, p.nodename, p.nodeport, n.nodename,"
             " n.nodeport, '" +
             mode +
             "') FROM (SELECT * FROM pg_dist_shard_placement WHERE shardid ="
             " get_shard_id_for_distribution_column('jobs', " +
-            std::to_string(bucket) +
+            std::to_string(shard) +
             ")) p, LATERAL (SELECT * FROM pg_dist_node WHERE shouldhaveshards AND noderole ="
             " 'primary' AND (nodename, nodeport) <> (p.nodename, p.nodeport) LIMIT 1) n");
     }
 };
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(BucketsOnCitus);
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ShardsOnCitus);
 INSTANTIATE_TEST_SUITE_P(
-    Matrix, BucketsOnCitus, testing::ValuesIn(bucket_servers(false)),
+    Matrix, ShardsOnCitus, testing::ValuesIn(shard_servers(false)),
     [](const auto& server) { return server.param; });
 
-TEST_P(Buckets, each_hashes_to_its_own_shard) {
-    for (std::size_t i = 0; i < detail::all_buckets.size(); ++i)
+TEST_P(Shards, each_hashes_to_its_own_shard) {
+    for (std::size_t i = 0; i < detail::all_shards.size(); ++i)
         EXPECT_EQ(
             session().one(
-                "SELECT (hashint4(" + std::to_string(detail::all_buckets.at(i)) +
+                "SELECT (hashint4(" + std::to_string(detail::all_shards.at(i)) +
                 ") + 2147483648) >> 27"),
             std::to_string(i));
     EXPECT_THROW(add(1, "7"), std::runtime_error) << "no worker would visit it";
@@ -225,7 +225,7 @@ TEST_P(Buckets, each_hashes_to_its_own_shard) {
         "started");
 }
 
-TEST_P(Buckets, pushes_spread_except_for_the_jobs_of_one_key) {
+TEST_P(Shards, pushes_spread_except_for_the_jobs_of_one_key) {
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, jobs(), "q");
     for (int i = 0; i < 20; ++i) {
@@ -235,13 +235,13 @@ TEST_P(Buckets, pushes_spread_except_for_the_jobs_of_one_key) {
     publisher.push("same", {.partition_key = "a"});
     publisher.push_many(std::vector<std::string>(12, "same"), {.partition_key = "a"});
     publisher.push("same", {.columns = {{"partition_key", "a"}}});
-    const auto buckets = [&](const std::string& payload) {
+    const auto shards = [&](const std::string& payload) {
         return session().number(
             "SELECT count(DISTINCT bucket) FROM jobs WHERE payload = " + literal(payload));
     };
-    EXPECT_GT(buckets("single"), 3);
-    EXPECT_GT(buckets("keyed"), 3);
-    EXPECT_EQ(buckets("same"), 1);
+    EXPECT_GT(shards("single"), 3);
+    EXPECT_GT(shards("keyed"), 3);
+    EXPECT_EQ(shards("same"), 1);
     EXPECT_THROW(
         session().run("UPDATE jobs SET partition_key = 'a' WHERE payload = 'keyed'"),
         std::runtime_error);
@@ -259,7 +259,7 @@ TEST_P(Buckets, pushes_spread_except_for_the_jobs_of_one_key) {
     EXPECT_EQ(unique->code(), ErrorCode::invalid_config);
 }
 
-TEST_P(Buckets, claims_visit_them_in_turn) {
+TEST_P(Shards, claims_visit_them_in_turn) {
     add(150, "8"); // more than one search returns
     add(2, "1");
     add(1, "136");
@@ -270,7 +270,7 @@ TEST_P(Buckets, claims_visit_them_in_turn) {
     while (held.size() < 8) {
         held.push_back(claiming.next());
         ASSERT_TRUE(held.back());
-        ++taken[held.back()->content.bucket];
+        ++taken[held.back()->content.shard];
     }
     EXPECT_EQ(taken, (std::map<int, int>{{1, 2}, {8, 5}, {136, 1}}));
 
@@ -283,7 +283,7 @@ TEST_P(Buckets, claims_visit_them_in_turn) {
     EXPECT_FALSE(none.full);
 }
 
-TEST_P(Buckets, every_outcome_finds_its_row) {
+TEST_P(Shards, every_outcome_finds_its_row) {
     add(60);
     Broker broker = this->broker();
     std::atomic<bool> snoozed = false;
@@ -308,8 +308,8 @@ TEST_P(Buckets, every_outcome_finds_its_row) {
     EXPECT_EQ(count("failed_at IS NOT NULL AND locked_until IS NULL"), 6);
 }
 
-TEST_P(Buckets, leases_in_several_are_renewed) {
-    for (const char* bucket : {"8", "1", "136"}) add(1, bucket);
+TEST_P(Shards, leases_in_several_are_renewed) {
+    for (const char* shard : {"8", "1", "136"}) add(1, shard);
     Broker broker = this->broker();
     std::mutex mutex;
     std::vector<Delivery> held;
@@ -329,7 +329,7 @@ TEST_P(Buckets, leases_in_several_are_renewed) {
     for (auto& delivery : deliveries) static_cast<void>(error_of([&] { delivery.settle(ack()); }));
 }
 
-TEST_P(Buckets, transactions_dead_letters_and_batches_work) {
+TEST_P(Shards, transactions_dead_letters_and_batches_work) {
     add(20);
     session().run("CREATE TABLE ledger (entry text PRIMARY KEY)");
     Broker broker = this->broker();
@@ -355,7 +355,7 @@ TEST_P(Buckets, transactions_dead_letters_and_batches_work) {
     EXPECT_EQ(Admin(broker, jobs(), {.dead_letter = "dead"}).redrive({}, {}, "later"), 9);
 }
 
-TEST_P(Buckets, keys_run_within_their_limit) {
+TEST_P(Shards, keys_run_within_their_limit) {
     Broker broker = this->broker();
     migrate(broker, {.table = "jobs"});
     Admin(broker, jobs())
@@ -383,7 +383,7 @@ TEST_P(Buckets, keys_run_within_their_limit) {
     for (const auto& [key, payloads] : seen) EXPECT_EQ(payloads, "123") << key;
 }
 
-TEST_P(Buckets, idle_subscriptions_poll_their_own_queues) {
+TEST_P(Shards, idle_subscriptions_poll_their_own_queues) {
     Broker broker = this->broker();
     for (const char* queue : {"first", "second"})
         broker.subscribe(jobs(), queue, [](const std::string&) {}).poll_interval(often);
@@ -395,7 +395,7 @@ TEST_P(Buckets, idle_subscriptions_poll_their_own_queues) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Buckets, admin_sees_and_changes_all) {
+TEST_P(Shards, admin_sees_and_changes_all) {
     add(40);
     add(5, "", "other");
     session().run("UPDATE jobs SET retry_after = '2999-01-01' WHERE queue = 'other'");
@@ -429,7 +429,7 @@ TEST_P(Buckets, admin_sees_and_changes_all) {
         EXPECT_NE(finding.severity, Severity::error) << finding.message;
 }
 
-TEST_P(Buckets, schedules_enqueue_into_the_bucket_of_their_key) {
+TEST_P(Shards, schedules_enqueue_into_the_shard_of_their_key) {
     Broker broker = this->broker();
     migrate(broker, {.table = "jobs"});
     Admin(broker, jobs())
@@ -445,7 +445,7 @@ TEST_P(Buckets, schedules_enqueue_into_the_bucket_of_their_key) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Buckets, one_that_cannot_be_written_holds_up_no_other) {
+TEST_P(Shards, one_that_cannot_be_written_holds_up_no_other) {
     if (GetParam() == "citus") GTEST_SKIP() << "has no triggers; BucketsOnCitus locks a real shard";
     session().run(
         "CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN IF COALESCE(NEW.bucket, OLD.bucket) = 1"
@@ -460,13 +460,13 @@ TEST_P(Buckets, one_that_cannot_be_written_holds_up_no_other) {
         [&] { session().run("SELECT pg_advisory_unlock(1)"); });
 }
 
-TEST_P(BucketsOnCitus, a_locked_shard_holds_up_no_other) {
+TEST_P(ShardsOnCitus, a_locked_shard_holds_up_no_other) {
     std::unique_ptr<Session> holder;
     expect_isolation(
         database().url(), [&] { holder = lock_shard(1); }, [&] { holder.reset(); });
 }
 
-TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_named) {
+TEST_P(ShardsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_named) {
     Broker coordinator = broker();
     migrate(coordinator, {.table = "jobs"});
     const auto user = session().one("SELECT current_schema");
@@ -506,7 +506,7 @@ TEST_P(BucketsOnCitus, a_node_that_refuses_connections_holds_up_no_other_and_is_
     session().run("DROP ROLE " + user);
 }
 
-TEST_P(BucketsOnCitus, a_busy_worker_prefers_its_node_and_takes_over_one_without_a_worker) {
+TEST_P(ShardsOnCitus, a_busy_worker_prefers_its_node_and_takes_over_one_without_a_worker) {
     Broker coordinator = broker();
     migrate(coordinator, {.table = "jobs"});
     add(1, "1");
@@ -533,13 +533,13 @@ TEST_P(BucketsOnCitus, a_busy_worker_prefers_its_node_and_takes_over_one_without
     worker.stop();
 }
 
-TEST_P(BucketsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
+TEST_P(ShardsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
     Broker coordinator = broker();
     migrate(coordinator, {.table = "jobs"});
     const Admin admin(coordinator, jobs());
     admin.pause("q");
     admin.set_limit({.queue = "q", .concurrency = 1});
-    for (const char* bucket : {"8", "1"}) add(10, bucket);
+    for (const char* shard : {"8", "1"}) add(10, shard);
     std::atomic<int> running = 0, ticks = 0;
     const auto handle = [&](const std::string& payload, const Delivery& job) {
         EXPECT_EQ(++running, 1);
@@ -552,9 +552,8 @@ TEST_P(BucketsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
         return job.cancelled() ? retry() : ack();
     };
     std::vector<Broker> workers;
-    for (const int bucket : {8, 1}) {
-        auto& worker =
-            workers.emplace_back(url_of_node(bucket), BrokerOptions().observer(recorder));
+    for (const int shard : {8, 1}) {
+        auto& worker = workers.emplace_back(url_of_node(shard), BrokerOptions().observer(recorder));
         migrate(worker, {.table = "jobs"});
         worker.subscribe(jobs(), "q", handle).workers(3);
         worker.schedule(jobs(), {.name = "tick", .every = 1s, .queue = "q", .payload = "tick"});
@@ -575,7 +574,7 @@ TEST_P(BucketsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
     EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
 }
 
-TEST_P(BucketsOnCitus, one_queue_spreads_evenly_and_is_counted) {
+TEST_P(ShardsOnCitus, one_queue_spreads_evenly_and_is_counted) {
     constexpr int total = 40'000;
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, jobs(), "q");
@@ -594,11 +593,11 @@ TEST_P(BucketsOnCitus, one_queue_spreads_evenly_and_is_counted) {
     EXPECT_EQ(admin.stats({.exact = true}).queues.at(1).due.value, total);
 }
 
-TEST_P(BucketsOnCitus, claims_and_settlements_are_one_task) {
+TEST_P(ShardsOnCitus, claims_and_settlements_are_one_task) {
     const Claiming claiming(database(), jobs());
     const auto& queue = claiming.queue();
     auto inputs = queue.inputs();
-    inputs.bucket = 8;
+    inputs.shard = 8;
     inputs.ids = inputs.tokens = "{}";
     const std::set<std::string_view> on_all_shards{
         "polling for due jobs", "finding unfinished jobs", "finding buckets with due jobs"};
@@ -616,7 +615,7 @@ TEST_P(BucketsOnCitus, claims_and_settlements_are_one_task) {
 }
 
 // Every job runs exactly once, so none is lost or claimed twice.
-TEST_P(BucketsOnCitus, shards_move_under_load) {
+TEST_P(ShardsOnCitus, shards_move_under_load) {
     std::mutex mutex;
     std::map<std::string, int> runs;
     session().run("CREATE TABLE ledger (entry text)");
@@ -642,7 +641,7 @@ TEST_P(BucketsOnCitus, shards_move_under_load) {
             std::this_thread::sleep_for(50ms);
         }
     });
-    const int hot = detail::all_buckets.at(
+    const int hot = detail::all_shards.at(
         static_cast<std::size_t>(session().number("SELECT hashtext('hot') & 31")));
     for (const char* mode : {"force_logical", "block_writes", "force_logical", "block_writes"}) {
         const auto before = recorder->settled(Outcome::Kind::ack);
@@ -664,7 +663,7 @@ TEST_P(BucketsOnCitus, shards_move_under_load) {
     RecordProperty("errors", recorder->troubles());
 }
 
-TEST_P(BucketsOnCitus, data_nodes_get_the_lock_timeout_and_planner_settings) {
+TEST_P(ShardsOnCitus, data_nodes_get_the_lock_timeout_and_planner_settings) {
     add(1, "8");
     const detail::db::Query show(
         "SELECT concat_ws(' ', current_setting('lock_timeout'), current_setting('jit'),"
@@ -676,7 +675,7 @@ TEST_P(BucketsOnCitus, data_nodes_get_the_lock_timeout_and_planner_settings) {
     EXPECT_FALSE(text.ends_with(session().one("SELECT inet_server_port()"))) << text;
 }
 
-TEST_P(BucketsOnCitus, a_locked_row_delays_only_its_own_ack) {
+TEST_P(ShardsOnCitus, a_locked_row_delays_only_its_own_ack) {
     add(2, "8");
     const auto holder = database().connect();
     Broker broker = this->broker();
@@ -693,7 +692,7 @@ TEST_P(BucketsOnCitus, a_locked_row_delays_only_its_own_ack) {
     EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
 }
 
-TEST_P(BucketsOnCitus, a_locked_shard_is_reported_as_a_lock) {
+TEST_P(ShardsOnCitus, a_locked_shard_is_reported_as_a_lock) {
     add(1, "136");
     const Id id = session().number("SELECT id FROM jobs");
     Claiming claiming(database(), jobs());
@@ -705,7 +704,7 @@ TEST_P(BucketsOnCitus, a_locked_shard_is_reported_as_a_lock) {
     EXPECT_EQ(admin.doctor().findings.at(0).code, "table_locked");
 }
 
-TEST_P(BucketsOnCitus, a_lost_data_node_leaves_only_a_commit_in_doubt) {
+TEST_P(ShardsOnCitus, a_lost_data_node_leaves_only_a_commit_in_doubt) {
     const auto pool = detail::db::open_database(database().url(), {});
     const detail::db::Query insert("INSERT INTO jobs (bucket, payload) VALUES (8, '')");
     const std::array calls{detail::db::Call{&insert, {}}};
@@ -727,7 +726,7 @@ TEST_P(BucketsOnCitus, a_lost_data_node_leaves_only_a_commit_in_doubt) {
     EXPECT_TRUE(in_commit->outcome_unknown()) << in_commit->what();
 }
 
-TEST_P(BucketsOnCitus, ordinary_tables_commit_atomically_with_the_job) {
+TEST_P(ShardsOnCitus, ordinary_tables_commit_atomically_with_the_job) {
     session().run("CREATE TABLE ledger (entry text)");
     Broker broker = this->broker();
     migrate(broker, {.table = "jobs"});
@@ -744,7 +743,7 @@ TEST_P(BucketsOnCitus, ordinary_tables_commit_atomically_with_the_job) {
 }
 
 // The reason why the row-lock strategy is refused.
-TEST_P(BucketsOnCitus, a_shard_move_loses_row_locks) {
+TEST_P(ShardsOnCitus, a_shard_move_loses_row_locks) {
     add(1, "8");
     const std::string lock = "SELECT id FROM jobs WHERE bucket = 8 FOR UPDATE SKIP LOCKED";
     const auto holder = database().connect();
@@ -754,7 +753,7 @@ TEST_P(BucketsOnCitus, a_shard_move_loses_row_locks) {
     EXPECT_EQ(session().rows(lock).size(), 1U);
 }
 
-TEST_P(BucketsOnCitus, other_layouts_are_refused) {
+TEST_P(ShardsOnCitus, other_layouts_are_refused) {
     const auto refused = [&](const std::string& name, const std::string& distribute) {
         session().run(
             "CREATE TABLE " + name +

@@ -1,5 +1,5 @@
-// The order in which buckets are visited, and what is refused on Citus.
-#include "admission/bucket_claims.hpp"
+// The order in which shards are visited, and what is refused on Citus.
+#include "admission/shard_claims.hpp"
 #include "preflight/config_checks.hpp"
 #include "preflight/topology.hpp"
 
@@ -13,38 +13,38 @@
 
 namespace rowq::test { namespace {
 
-using detail::admission::BucketRotation;
-using BucketList = std::vector<detail::Bucket>;
+using detail::admission::ShardRotation;
+using ShardList = std::vector<detail::Shard>;
 
-TEST(BucketRotation, buckets_take_turns_until_they_run_out) {
-    BucketRotation rotation;
-    rotation.add(BucketList{8, 1, 8, 31});
-    BucketList visited;
+TEST(ShardRotation, shards_take_turns_until_they_run_out) {
+    ShardRotation rotation;
+    rotation.add(ShardList{8, 1, 8, 31});
+    ShardList visited;
     for (const bool has_more : {true, false, true, false, false}) {
         visited.push_back(rotation.next());
         rotation.finish_turn(has_more);
     }
-    EXPECT_EQ(visited, (BucketList{8, 1, 31, 8, 31}));
+    EXPECT_EQ(visited, (ShardList{8, 1, 31, 8, 31}));
     EXPECT_TRUE(rotation.empty());
 }
 
-TEST(BucketRotation, a_failing_bucket_is_set_aside_for_ever_longer) {
-    BucketRotation rotation;
-    const BucketRotation::Time start{}, later = start + std::chrono::milliseconds(600);
-    rotation.add(BucketList{8, 1});
+TEST(ShardRotation, a_failing_shard_is_set_aside_for_ever_longer) {
+    ShardRotation rotation;
+    const ShardRotation::Time start{}, later = start + std::chrono::milliseconds(600);
+    rotation.add(ShardList{8, 1});
     rotation.fail_turn(start);
-    EXPECT_EQ(rotation.searchable({8, 1, 31}, start), BucketList{31});
-    EXPECT_EQ(rotation.searchable({8}, later), BucketList{8});
-    rotation.remove(BucketList{1});
-    rotation.add(BucketList{8});
+    EXPECT_EQ(rotation.searchable({8, 1, 31}, start), ShardList{31});
+    EXPECT_EQ(rotation.searchable({8}, later), ShardList{8});
+    rotation.remove(ShardList{1});
+    rotation.add(ShardList{8});
     rotation.fail_turn(start);
-    EXPECT_EQ(rotation.searchable({8}, later), BucketList{});
-    rotation.add(BucketList{8});
+    EXPECT_EQ(rotation.searchable({8}, later), ShardList{});
+    rotation.add(ShardList{8});
     rotation.finish_turn(false);
-    EXPECT_EQ(rotation.failed(), BucketList{});
+    EXPECT_EQ(rotation.failed(), ShardList{});
 }
 
-TEST(BucketTakeover, begins_when_the_first_job_stays_and_ends_by_itself) {
+TEST(ShardTakeover, begins_when_the_first_job_stays_and_ends_by_itself) {
     using detail::admission::Takeover;
     Takeover takeover;
     Takeover::Time now{};
@@ -58,7 +58,7 @@ TEST(BucketTakeover, begins_when_the_first_job_stays_and_ends_by_itself) {
     EXPECT_FALSE(takeover.is_active(now));
 }
 
-std::string bucket_refusals(
+std::string shard_refusals(
     const rowq::Table<void>& table, const detail::SubscriptionOptions& options = {},
     detail::db::Kind kind = detail::db::Kind::postgres) {
     const std::string queue = "q";
@@ -73,24 +73,24 @@ std::string bucket_refusals(
     return text;
 }
 
-TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
+TEST(ShardChecks, only_unordered_leases_on_postgres_pass) {
     const auto base = rowq::table("jobs").id("id").payload("payload").bucket("bucket");
     const auto leased = base.locked_until("locked_until");
-    EXPECT_EQ(bucket_refusals(leased), "");
+    EXPECT_EQ(shard_refusals(leased), "");
     EXPECT_EQ(
-        bucket_refusals(leased, {}, detail::db::Kind::mysql), "a bucket column needs PostgreSQL");
-    EXPECT_EQ(bucket_refusals(base), "the row-lock strategy");
-    EXPECT_EQ(bucket_refusals(base.lock_key("{id}")), "the advisory strategy");
+        shard_refusals(leased, {}, detail::db::Kind::mysql), "a bucket column needs PostgreSQL");
+    EXPECT_EQ(shard_refusals(base), "the row-lock strategy");
+    EXPECT_EQ(shard_refusals(base.lock_key("{id}")), "the advisory strategy");
     const std::string ordered = "order across processes";
-    EXPECT_EQ(bucket_refusals(leased.queue("queue").order(rowq::Ordering::queue_relaxed)), ordered);
+    EXPECT_EQ(shard_refusals(leased.queue("queue").order(rowq::Ordering::queue_relaxed)), ordered);
 
     const auto with = [&](auto change) {
         detail::SubscriptionOptions options;
         change(options);
-        return bucket_refusals(leased.partition_key("key"), options);
+        return shard_refusals(leased.partition_key("key"), options);
     };
     EXPECT_EQ(with([](auto& o) { o.custom.where = "true"; }), "");
-    EXPECT_EQ(bucket_refusals(leased.partition_key("key").order(rowq::Ordering::key)), ordered);
+    EXPECT_EQ(shard_refusals(leased.partition_key("key").order(rowq::Ordering::key)), ordered);
     EXPECT_EQ(with([](auto& o) { o.fair = true; }), "fair");
     EXPECT_EQ(with([](auto& o) { o.custom.drop = "SELECT 1"; }), "custom SQL other than where");
     EXPECT_EQ(
@@ -101,7 +101,7 @@ TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
         "a dead-letter table");
 }
 
-TEST(BucketChecks, citus_must_distribute_by_the_bucket) {
+TEST(ShardChecks, citus_must_distribute_by_the_shard) {
     const auto says = [](const detail::preflight::CitusTable& table, std::string_view words) {
         const auto findings = detail::preflight::check_topology({.citus = table}, {});
         return findings.size() == 1 && findings[0].message.find(words) != std::string::npos;

@@ -102,7 +102,7 @@ std::vector<StatementPlan> statements(const Source& source) {
     std::vector<StatementPlan> plans;
     for (const auto& [name, statement] : sql::list_statements(subscription.planned().plan)) {
         plans.push_back({std::string(name), statement->text()});
-        if (subscription.planned().table.bucketed()) {
+        if (subscription.planned().table.sharded()) {
             plans.back().plan = "no plan: the data nodes plan each execution";
             continue;
         }

@@ -56,7 +56,7 @@ std::int64_t rows_locked_by_workers(Examination& exam, const std::string& queue)
 }
 
 bool data_nodes_answer(Examination& exam) {
-    if (!exam.described().table.bucketed()) return true;
+    if (!exam.described().table.sharded()) return true;
     query::ShardMap shards(exam.database(), exam.described().table);
     bool all_answer = true;
     for (const auto& node : shards.nodes()) {
@@ -68,7 +68,7 @@ bool data_nodes_answer(Examination& exam) {
              Severity::error,
              fmt::format(
                  "the data node {} does not answer, so the jobs in its {} buckets wait", node.name,
-                 node.buckets.size()),
+                 node.shards.size()),
              {{"node", node.name}, {"error", reason_of(*failure)}},
              "start the data node, or switch to its standby"});
     }
@@ -106,7 +106,7 @@ void check_table_lock(Examination& exam) {
              probe.severity,
              probe.message,
              {},
-             exam.described().table.bucketed()
+             exam.described().table.sharded()
                  ? "find its transaction on a data node in the view citus_locks, and end it"
                  : "end the transaction that holds it"});
     } else if (
@@ -180,7 +180,7 @@ void check_indexes(Examination& exam) {
 void check_claim_plan(Examination& exam) {
     const auto& subscription = exam.subscription();
     const auto t = subscription.table_sql();
-    if (t.table.bucketed()) throw std::runtime_error("the data nodes plan the claims");
+    if (t.table.sharded()) throw std::runtime_error("the data nodes plan the claims");
     const auto plan =
         subscription.explain(sql::head_query(subscription.planned().plan), exam.largest_queue())
             .value();
@@ -203,7 +203,7 @@ void check_claim_plan(Examination& exam) {
 
 void check_locked_rows(Examination& exam) {
     const auto t = exam.subscription().table_sql();
-    if (t.table.bucketed()) throw std::runtime_error("the data nodes hold the row locks");
+    if (t.table.sharded()) throw std::runtime_error("the data nodes hold the row locks");
     for (const auto& queue : long_queues(exam.stats())) {
         const auto probe = exam.queries().locked_rows(
             t, queue, rows_locked_by_workers(exam, queue), exam.options());

@@ -136,13 +136,13 @@ public:
         return table_queries_ && waits_for_lock(table_queries_->read_probe);
     } catch (const Error& error) {
         if (error.code() == ErrorCode::schema) return false; // Source::open() says it more clearly
-        if (table_.bucketed() && error.connection_lost()) return false; // may be another job's node
+        if (table_.sharded() && error.connection_lost()) return false; // may be another job's node
         throw error.at(table_.name(), "");
     }
 
     [[nodiscard]] HeldLock table_lock_holders() {
         auto lock = find_holders(table_queries_.value().holders);
-        if (lock.holders.empty() && table_.bucketed()) notes_.add(data_node_locks_note);
+        if (lock.holders.empty() && table_.sharded()) notes_.add(data_node_locks_note);
         return lock;
     }
 
@@ -166,7 +166,7 @@ public:
 
     // Fills in the locks on the job's row and key.
     void inspect_job(const Target& target, JobFacts& facts) {
-        if (target.table.bucketed()) return notes_.add(data_node_locks_note);
+        if (target.table.sharded()) return notes_.add(data_node_locks_note);
         const auto queries = sql::row_lock_queries(database_.kind(), target.table_sql());
         if (!queries)
             return notes_.attempt("check the file locks", [&] { inspect_file_locks(facts); });

@@ -82,7 +82,7 @@ private:
 
     // Leaves out the subscription's own leases and the blocked groups.
     [[nodiscard]] Scope narrowed(Scope scope) {
-        scope.oldest_lease = leases_->oldest_expiry(scope.bucket);
+        scope.oldest_lease = leases_->oldest_expiry(scope.shard);
         if (group_cursor_)
             std::ranges::copy_if(
                 blocked_groups_.ids(), std::back_inserter(scope.excluded_groups),
@@ -154,7 +154,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Scope& scope, int suspect_threshold, 
             queue_.claim_plan<Plan>(scope.key).method);
         return db::Results();
     };
-    queue_.transact(scope.bucket, claim_limits, work);
+    queue_.transact(scope.shard, claim_limits, work);
     mark_uncounted_attempts(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
@@ -461,7 +461,7 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
     };
     try {
         const auto leased =
-            queue_.gate->run([&] { return queue_.transact(scope.bucket, claim_limits, work); });
+            queue_.gate->run([&] { return queue_.transact(scope.shard, claim_limits, work); });
         if (batch.rows.empty() || leased.front().affected == std::ssize(batch.rows))
             return batch.linked(to_jobs(std::move(batch.rows), false));
         release_unread(batch.rows);
@@ -591,7 +591,7 @@ ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
         auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, *leases_);
         held->first_expiry = row.token.value();
         held->lease =
-            leases_->add(held->content.id, held->first_expiry, held->signal, held->content.bucket);
+            leases_->add(held->content.id, held->first_expiry, held->signal, held->content.shard);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -620,13 +620,12 @@ void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
 
 bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
     const auto& retry = queue_.plan.settlement.retry.front(); // never the custom statement
-    const auto calls =
-        unstarted ? release_calls(queue_, job, token)
-                  : SettlementCalls{
-                        query::bind(retry, {.id = job.id, .token = token, .bucket = job.bucket})};
+    const auto calls = unstarted ? release_calls(queue_, job, token)
+                                 : SettlementCalls{query::bind(
+                                       retry, {.id = job.id, .token = token, .shard = job.shard})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::RunOptions limits{.lock = std::chrono::seconds(1)};
-    return !changed_nothing(queue_.write(job.bucket, limits, calls));
+    return !changed_nothing(queue_.write(job.shard, limits, calls));
 }
 
 } // namespace

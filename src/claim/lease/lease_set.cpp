@@ -101,10 +101,10 @@ void LeaseSet::abandon() noexcept {
 }
 
 LeaseTable::Number LeaseSet::add(
-    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket) {
+    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard) {
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
-    const auto number = lease_table_.add(id, token, std::move(signal), bucket);
+    const auto number = lease_table_.add(id, token, std::move(signal), shard);
     schedule_tasks();
     lock.unlock();
     if (older) {
@@ -119,9 +119,9 @@ void LeaseSet::remove(LeaseTable::Number number) noexcept {
     lease_table_.remove(number);
 }
 
-Timestamp LeaseSet::oldest_expiry(Bucket bucket) {
+Timestamp LeaseSet::oldest_expiry(Shard shard) {
     const std::lock_guard lock(mutex_);
-    return lease_table_.oldest_expiry(bucket);
+    return lease_table_.oldest_expiry(shard);
 }
 
 bool LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
@@ -236,12 +236,12 @@ void LeaseSet::renew() {
         guard_if_needed();
         return schedule_tasks();
     }
-    std::map<Bucket, Round> parts; // a table without buckets has only bucket 0
+    std::map<Shard, Round> parts; // a table without shards has only shard 0
     for (auto& renewal : lease_table_.begin_round(now))
-        parts[renewal.bucket].push_back(std::move(renewal));
+        parts[renewal.shard].push_back(std::move(renewal));
     unanswered_since_ = std::min(unanswered_since_, now);
     Report report;
-    for (const auto& [bucket, part] : parts) renew_bucket(lock, part, report);
+    for (const auto& [shard, part] : parts) renew_shard(lock, part, report);
     if (report.answered) unanswered_since_ = Timestamp::max();
     lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
     schedule_tasks();
@@ -251,8 +251,8 @@ void LeaseSet::renew() {
         call_back([this, report] { announce(report); });
 }
 
-// Each bucket has its own transaction, so that a shard that fails ends no lease of another.
-void LeaseSet::renew_bucket(Lock& lock, const Round& round, Report& report) {
+// Each shard has its own transaction, so that a shard that fails ends no lease of another.
+void LeaseSet::renew_shard(Lock& lock, const Round& round, Report& report) {
     Timestamp expiry;
     std::map<Id, Timestamp> tokens;
     std::optional<Error> error;
@@ -303,7 +303,7 @@ Inputs LeaseSet::inputs_of(const Round& round) const {
     return inputs;
 }
 
-// Renews leases of one bucket and returns the token of each row that is still ours. The timeout is a
+// Renews leases of one shard and returns the token of each row that is still ours. The timeout is a
 // quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
 std::map<Id, Timestamp> LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
@@ -323,7 +323,7 @@ std::map<Id, Timestamp> LeaseSet::send(
     // extend() runs during a settlement, so the short renewal response timeout does not apply.
     const auto timeouts =
         extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout} : limits();
-    if (!round.empty()) queue_.transact(round.front().bucket, timeouts, work);
+    if (!round.empty()) queue_.transact(round.front().shard, timeouts, work);
     return tokens;
 }
 
@@ -339,7 +339,7 @@ db::Results LeaseSet::renew_returning(
     const auto& update = std::get<sql::LeasePlan::RenewReturning>(renewal_plan(queue_)).update;
     auto inputs = inputs_of(round);
     inputs.expiry = expiry;
-    inputs.bucket = round.front().bucket;
+    inputs.shard = round.front().shard;
     auto results = transaction.finish(std::array{query::bind(update, inputs)});
     tokens = read_tokens(update, results.front());
     return results;
@@ -464,7 +464,7 @@ std::map<Id, Timestamp> LeaseSet::read_tokens(const sql::Statement& statement, d
 // session had locked it.
 void LeaseSet::apply_results(
     const Round& round, const std::map<Id, Timestamp>& tokens, Report& report) {
-    for (const auto& [number, id, token, bucket] : round) {
+    for (const auto& [number, id, token, shard] : round) {
         const auto found = tokens.find(id);
         if (found == tokens.end()) {
             if (auto holder = lease_table_.lost(number))

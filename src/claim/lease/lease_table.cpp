@@ -6,9 +6,9 @@
 namespace rowq::detail::claim {
 
 LeaseTable::Number LeaseTable::add(
-    Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket) {
+    Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard) {
     newest_[id] = ++last_;
-    auto& lease = leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal), bucket})
+    auto& lease = leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal), shard})
                       .first->second;
     index_by_expiry(last_, lease);
     return last_;
@@ -30,8 +30,8 @@ void LeaseTable::unindex(const Lease& lease) {
 }
 
 void LeaseTable::unindex_settling(const Lease& lease) {
-    if (--settling_expiries_[{lease.bucket, lease.token}] == 0)
-        settling_expiries_.erase({lease.bucket, lease.token});
+    if (--settling_expiries_[{lease.shard, lease.token}] == 0)
+        settling_expiries_.erase({lease.shard, lease.token});
 }
 
 std::optional<LeaseTable::Holder> LeaseTable::supersede(const Id& id) {
@@ -176,20 +176,20 @@ bool LeaseTable::begin_settling(Number number) {
     auto& lease = found->second;
     if (lease.state == State::renewing) return false;
     if (lease.state != State::held) return true;
-    ++settling_expiries_[{lease.bucket, lease.token}];
+    ++settling_expiries_[{lease.shard, lease.token}];
     unindex(lease);
     lease.state = State::settling;
     return true;
 }
 
-Timestamp LeaseTable::oldest_expiry(Bucket bucket) const noexcept {
+Timestamp LeaseTable::oldest_expiry(Shard shard) const noexcept {
     const auto is_ignored = [&](Number number) {
         const auto blocked = blocked_.find(number);
-        return leases_.at(number).bucket != bucket ||
+        return leases_.at(number).shard != shard ||
                (blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{});
     };
-    const auto first = settling_expiries_.lower_bound({bucket, Timestamp::min()});
-    const bool settles = first != settling_expiries_.end() && first->first.first == bucket;
+    const auto first = settling_expiries_.lower_bound({shard, Timestamp::min()});
+    const bool settles = first != settling_expiries_.end() && first->first.first == shard;
     const auto settling = settles ? first->first.second : Timestamp::max();
     for (const auto& [expiry, numbers] : by_expiry_) {
         if (!std::ranges::all_of(numbers, is_ignored)) return std::min(expiry, settling);
@@ -213,7 +213,7 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
     if (certain) {
         if (token != lease.token) blocked_.erase(number);
         unindex_settling(lease);
-        ++settling_expiries_[{lease.bucket, token}];
+        ++settling_expiries_[{lease.shard, token}];
         lease.token = token;
         lease.unconfirmed.clear();
     } else if (std::ranges::find(lease.unconfirmed, token) == lease.unconfirmed.end()) {
@@ -228,9 +228,9 @@ void LeaseTable::add_renewals(Number number, std::vector<Renewal>& round) const 
     const auto newest = newest_.find(lease.id);
     if (lease.state != State::renewing && (newest == newest_.end() || newest->second != number))
         return;
-    round.push_back({number, lease.id, lease.token, lease.bucket});
+    round.push_back({number, lease.id, lease.token, lease.shard});
     for (const Timestamp unconfirmed : lease.unconfirmed)
-        round.push_back({number, lease.id, unconfirmed, lease.bucket});
+        round.push_back({number, lease.id, unconfirmed, lease.shard});
 }
 
 LeaseTable::Tokens LeaseTable::tokens(Number number) const {

@@ -72,7 +72,7 @@ void SettlementBatch::add(
                    acks.steps, by_list->ack, {}, &sql::Statement::query, &sql::Statement::query);
     });
     if (found == acks_.end())
-        found = acks_.insert(acks_.end(), {&queue, by_list->ack, content.bucket, {}, {}, {}});
+        found = acks_.insert(acks_.end(), {&queue, by_list->ack, content.shard, {}, {}, {}});
     found->numbers.push_back(number);
     found->ids.push_back(content.id);
     found->tokens.push_back(token);
@@ -81,7 +81,7 @@ void SettlementBatch::add(
 std::span<const db::Call> SettlementBatch::calls() {
     for (const auto& acks : acks_) {
         auto inputs = acks.queue->inputs();
-        inputs.bucket = acks.bucket;
+        inputs.shard = acks.shard;
         inputs.ids = acks.queue->dialect.list_of(acks.ids);
         inputs.tokens = acks.queue->dialect.list_of(
             acks.ids, acks.tokens, acks.queue->table.time(Role::locked_until));
@@ -254,7 +254,7 @@ Settler::Items Settler::take_due(Lane& lane, Lock&) {
 // Postpones outcomes whose table is known to be locked and tries the rest in one transaction. If
 // that fails, settles each subscription separately, so that none waits for locks on another's rows.
 // Outcomes that were blocked before run alone, so that they cannot fail a batch again. No
-// transaction spans two buckets, because one of their shards may fail.
+// transaction spans two shards, because one of them may fail.
 void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
         return item.source->abandoned_ || !item.source->queue_.gate->closed();
@@ -262,7 +262,7 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
     postpone({closed, due.end()}, round);
     due = {due.begin(), closed};
     const auto kind = [](const Item& item) {
-        return std::tuple(item.alone, item.source, item.held->content.bucket);
+        return std::tuple(item.alone, item.source, item.held->content.shard);
     };
     if (!std::ranges::is_sorted(due, {}, kind)) std::ranges::stable_sort(due, {}, kind);
     const auto batchable = static_cast<std::size_t>(
@@ -270,7 +270,8 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
     const bool several = batchable > 0 && due[0].source != due[batchable - 1].source;
     const bool can_share = std::ranges::all_of(due.first(batchable), [&](const Item& item) {
         const auto& queue = item.source->queue_;
-        return !queue.shards && queue.table.isolation() == due[0].source->queue_.table.isolation();
+        return !queue.shards->can_fail_in_part() &&
+               queue.table.isolation() == due[0].source->queue_.table.isolation();
     });
     if (several && can_share && !commit(due.first(batchable), round)) due = due.subspan(batchable);
     while (!due.empty()) {
@@ -375,7 +376,7 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
             return changed;
         });
     return batch.changed(
-        items[0].source->queue_.write(items[0].held->content.bucket, limits, calls));
+        items[0].source->queue_.write(items[0].held->content.shard, limits, calls));
 }
 
 // Tries each possible lease token. Returns true if one matched and the row was settled.
@@ -389,7 +390,7 @@ bool Settler::commit_alone(const Item& item) {
         const auto calls =
             is_custom ? SettlementCalls() : settlement_calls(queue, job, item.settlement, token);
         if (!is_custom && item.settlement.effects.empty())
-            return !changed_nothing(queue.write(job.bucket, limits, calls));
+            return !changed_nothing(queue.write(job.shard, limits, calls));
         const auto change = [&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
             return std::vector{
@@ -404,11 +405,10 @@ std::vector<bool> Settler::commit_with_effects(
     std::span<const Item> items, const db::RunOptions& limits,
     const std::function<std::vector<bool>(db::Transaction&)>& change) {
     const auto& queue = items[0].source->queue_;
-    const Bucket bucket = items[0].held->content.bucket;
+    const Shard shard = items[0].held->content.shard;
     std::vector<bool> changed;
     const auto work = [&](db::Transaction& transaction) {
-        if (queue.shards)
-            queue.shards->require_two_phase_commit(query::run_in(transaction), bucket);
+        queue.shards->require_two_phase_commit(query::run_in(transaction), shard);
         changed = change(transaction);
         std::vector<db::Call> calls;
         for (std::size_t i = 0; i < items.size(); ++i) {
@@ -416,7 +416,7 @@ std::vector<bool> Settler::commit_with_effects(
         }
         return transaction.finish(calls);
     };
-    queue.transact(bucket, limits, work);
+    queue.transact(shard, limits, work);
     return changed;
 }
 
@@ -443,7 +443,7 @@ void Settler::settle_alone(Item& item, Round& round) {
     }
     try {
         auto found =
-            queue.read(item.held->content.bucket, {}, find_row_calls(queue, item.held->content));
+            queue.read(item.held->content.shard, {}, find_row_calls(queue, item.held->content));
         report_result(item, resolve_unchanged(item, std::move(found)));
     } catch (const Error& error) {
         auto details = error.details();
@@ -522,7 +522,7 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
 }
 
 // Postpones the items whose rows are still locked, since waiting for each would delay all others,
-// and returns the rest. All items are of one subscription and bucket. `locked` is the lock error of the
+// and returns the rest. All items are of one subscription and shard. `locked` is the lock error of the
 // batch; if it is null, each item's own is used.
 std::span<Settler::Item> Settler::postpone_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
@@ -557,15 +557,15 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].source->queue_;
     const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
-    const Bucket bucket = items[0].held->content.bucket;
+    const Shard shard = items[0].held->content.shard;
     std::vector<Id> ids;
     for (const auto& item : items) ids.push_back(item.held->content.id);
     const std::array calls{
-        query::bind(lock_rows, {.ids = queue.dialect.list_of(ids), .bucket = bucket})};
+        query::bind(lock_rows, {.ids = queue.dialect.list_of(ids), .shard = shard})};
     auto limits = queue.limits();
     limits.lock = settlement_lock_timeout;
     std::set<Id> free;
-    for (auto& found : queue.write(bucket, limits, calls)) {
+    for (auto& found : queue.write(shard, limits, calls)) {
         for (std::size_t i = 0; i < found.rows(); ++i)
             free.insert(read_claimed(lock_rows, found, i).content.id);
     }
@@ -578,7 +578,7 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
             std::ranges::move(find_row_calls(queue, job), std::back_inserter(lookups));
     }
     if (lookups.empty()) return locked;
-    const auto found_rows = queue.read(bucket, {}, lookups);
+    const auto found_rows = queue.read(shard, {}, lookups);
     auto lookup = found_rows.begin();
     for (std::size_t i = 0; i < items.size(); ++i)
         if (locked[i]) locked[i] = (lookup++)->rows() > 0;
@@ -586,7 +586,7 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
 }
 
 Settler::LockTimeouts& Settler::Round::lock_timeouts_of(const Item& item) {
-    return lock_timeouts[{item.source->queue_.table.name(), item.held->content.bucket}];
+    return lock_timeouts[{item.source->queue_.table.name(), item.held->content.shard}];
 }
 
 bool Settler::out_of_lock_waits(const Item& item, Round& round) {

@@ -23,7 +23,7 @@
 
 namespace rowq::detail::claim {
 
-// Built-in acks and drops on one table and bucket share a statement if the dialect allows; other settlements
+// Built-in acks and drops on one table and shard share a statement if the dialect allows; other settlements
 // have their own. Call add() for each job, execute calls(), and pass the results to changed().
 //
 // Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
@@ -47,7 +47,7 @@ private:
     struct Acks {
         const Queue* queue; // the first of the queues that share this ack statement
         std::span<const sql::Statement> steps;
-        Bucket bucket;
+        Shard shard;
         std::vector<std::size_t> numbers;
         std::vector<Id> ids;
         std::vector<Timestamp> tokens;
@@ -172,7 +172,7 @@ private:
     struct Round {
         Lane& lane;
         Items retries = {};
-        std::map<std::pair<std::string_view, Bucket>, LockTimeouts> lock_timeouts = {};
+        std::map<std::pair<std::string_view, Shard>, LockTimeouts> lock_timeouts = {};
 
         [[nodiscard]] LockTimeouts& lock_timeouts_of(const Item& item);
     };

@@ -54,7 +54,7 @@ SettlementCalls settlement_calls(
     if (queue.table.has(Role::started_at))
         inputs.claimed_at = inputs.now - std::chrono::ceil<Timestamp::duration>(
                                              std::chrono::steady_clock::now() - content.claimed_at);
-    inputs.bucket = content.bucket;
+    inputs.shard = content.shard;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();
     // If the claim took over an expired lease, a release restores one, as evidence of the crash.
@@ -99,7 +99,7 @@ bool changed_nothing(const db::Results& results) noexcept {
 
 std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
     Inputs inputs{.id = job.id, .stamp = job.stamp};
-    inputs.bucket = job.bucket;
+    inputs.shard = job.shard;
     return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
 

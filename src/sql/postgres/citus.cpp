@@ -3,7 +3,7 @@
 #include "sql/control_tables.hpp"
 #include "sql/schedules.hpp"
 #include "sql/text.hpp"
-#include "table/buckets.hpp"
+#include "table/shards.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -20,7 +20,7 @@ std::string citus_relation(std::string_view table) {
 }
 
 // Selects the control tables beside the job table that every node needs, and that are IN or NOT IN
-// Citus's metadata. The others are joined with ordinary job tables, and serve no table with buckets.
+// Citus's metadata. The others are joined with ordinary job tables, and serve no table with shards.
 std::string shared_tables(std::string_view table, std::string_view is_managed) {
     const std::array<std::string_view, 10> names{
         migrations_table, registrations_table, pauses_table, requests_table,  workers_table,
@@ -45,14 +45,14 @@ Statement select_citus_distribution(const TableSpec& table) {
         citus_relation(table.name()));
 }
 
-Statement select_bucket_placements(const TableSpec& table) {
+Statement select_shard_placements(const TableSpec& table) {
     return Statement(fmt::format(
         "SELECT nodename || ':' || nodeport, groupid = (SELECT groupid FROM pg_dist_local_group), bucket"
         " FROM pg_dist_shard JOIN pg_dist_placement USING (shardid) JOIN pg_dist_node USING (groupid),"
         " unnest(ARRAY[{}]) AS bucket WHERE logicalrelid = {} AND noderole = 'primary' AND"
         " hashint4(bucket) BETWEEN CAST(shardminvalue AS integer) AND CAST(shardmaxvalue AS integer)"
         " ORDER BY 2 DESC, 1, 3",
-        fmt::join(all_buckets, ","), citus_relation(table.name())));
+        fmt::join(all_shards, ","), citus_relation(table.name())));
 }
 
 // Unlike reference tables, managed local tables can be written while a data node is down.
@@ -96,7 +96,7 @@ std::string distribute_table_ddl(std::string_view table) {
         "    END IF;\n"
         "END\n"
         "$rowq$",
-        citus_relation(table), all_buckets.size());
+        citus_relation(table), all_shards.size());
 }
 
 } // namespace rowq::detail::sql

@@ -264,7 +264,7 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 
 bool can_resume(const TableSql& t) {
     return !t.table.fifo() && !t.nullable(Role::priority) && !t.nullable(Role::order_by) &&
-           !t.table.reads_by_key() && !t.table.has_custom_claim() && !t.table.bucketed();
+           !t.table.reads_by_key() && !t.table.has_custom_claim() && !t.table.sharded();
 }
 
 ProbePlan probe_plan(const TableSql& t) {
@@ -326,8 +326,7 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
             select(t, selected, t.lock_or_skip(change_by_claim(t))) + "), rowq_taken AS (UPDATE " +
             t.name + " SET " + t.set_lease() + " FROM " + postgres_lookup_list("rowq_due") +
             where(
-                {t.in_bucket, t.id + postgres_is_listed,
-                 postgres_require_unique_id(t, "rowq_id")}) +
+                {t.in_shard, t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
             " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
         outputs(columns));
@@ -429,15 +428,15 @@ ClaimPlan claim_plan(const TableSql& t) {
 }
 
 // A poll would need every node, so it always answers "maybe", and a claim does the search.
-QueuePlan plan_with_buckets(const TableSql& t) {
-    const TableSql one = for_one_bucket(t);
+QueuePlan plan_with_shards(const TableSql& t) {
+    const TableSql one = for_one_shard(t);
     auto inspection = inspection_plan(t, "SELECT 0", {});
     inspection.find_row = inspection_plan(one, "", {}).find_row;
     return {
         .claim = claim_plan(one),
         .settlement = postgres_settlement_plan(one),
         .inspection = std::move(inspection),
-        .due_buckets = select_due_buckets(t)};
+        .due_shards = select_due_shards(t)};
 }
 
 }} // namespace ::postgres
@@ -447,7 +446,7 @@ std::string postgres_key_hash(const TableSql& t) {
 }
 
 QueuePlan postgres_plan(TableSql t) {
-    if (t.table.bucketed()) return postgres::plan_with_buckets(t);
+    if (t.table.sharded()) return postgres::plan_with_shards(t);
     // A lease token identifies the row. A ctid does not, because it is unique only in its partition.
     if (!t.uses(ClaimStrategy::lease))
         t.unique_id = postgres_require_unique_id(

@@ -398,7 +398,7 @@ public:
         const std::string no_rows = " FROM " + t.name + " WHERE false";
         return {
             "EXPLAIN DELETE" + no_rows,
-            t.table.bucketed() ? select_nothing_in_all_buckets(t) : "SELECT 1" + no_rows};
+            t.table.sharded() ? select_nothing_in_all_shards(t) : "SELECT 1" + no_rows};
     }
 
     // A strong lock that is not granted yet also blocks everyone who asks after it.

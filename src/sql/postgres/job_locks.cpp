@@ -97,8 +97,8 @@ TableLockQueries postgres_table_lock_queries(const TableSql& t) {
             literal(t.name) +
             ") AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock',"
             " 'AccessExclusiveLock') ORDER BY rank"));
-    const auto read = t.table.bucketed() ? select_nothing_in_all_buckets(t)
-                                         : "SELECT 1 FROM " + t.name + " LIMIT 0";
+    const auto read = t.table.sharded() ? select_nothing_in_all_shards(t)
+                                        : "SELECT 1 FROM " + t.name + " LIMIT 0";
     return {t.statement(read), std::nullopt, {holders}};
 }
 

@@ -29,7 +29,7 @@ public:
 
     // Reads the keys of the first due jobs of the queue. If few jobs are due, that finds all keys
     // in one statement, however many other keys have delayed jobs.
-    [[nodiscard]] Found at_front(claim::Scope scope, Bucket bucket) const;
+    [[nodiscard]] Found at_front(const claim::Scope& scope) const;
 
     // Examines about `count` keys in the order of the key index, starting where the previous call
     // ended. After the last key, the next call starts again at the first. It may leave out the
@@ -43,7 +43,7 @@ public:
 
 private:
     [[nodiscard]] std::size_t read_page(query::Inputs inputs, std::size_t limit, Found& found);
-    [[nodiscard]] db::Results read(Bucket bucket, std::span<const db::Call> calls) const;
+    [[nodiscard]] db::Results read(Shard shard, std::span<const db::Call> calls) const;
 
     const claim::Queue& queue_;
     const sql::KeySearchPlan& plan_;

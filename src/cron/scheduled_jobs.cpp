@@ -53,7 +53,7 @@ PushTarget schedule_target(
             "schedules need a table with a payload column, and a description that names it");
     auto description = table.as_declared();
     // The job's worker may read the headers although this process's description omits them.
-    if (!table.has(Role::headers) && claim::is_standard_table(catalog) &&
+    if (!table.has(Role::headers) && is_standard_table(catalog) &&
         catalog.find("headers") != nullptr && table.find_named("headers") == nullptr)
         add_column(description, Role::headers, "headers", true);
     for (auto& column : description.columns) column.infers_generated = column.generated;
@@ -77,9 +77,9 @@ ScheduledJobs::ScheduledJobs(
       limits_(limits),
       target_(schedule_target(database, table_, limits)),
       effects_(effects(fitted_)) {
-    if (table_.bucketed()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
+    if (table_.sharded()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
     for (auto* one : {&table_, &fitted_}) {
-        one->omit_missing_columns(catalog_);
+        one->match_columns(catalog_);
         claim::apply_time_precision(dialect_, catalog_, *one);
     }
 }
@@ -127,7 +127,7 @@ void ScheduledJobs::push(
     }
     const auto effects = effects_for(inserts.settings);
     inserts.needs_ids = effects != nullptr;
-    if (shards_) inserts.buckets = shards_->node_for_new_jobs().buckets;
+    if (shards_) inserts.shards = shards_->node_for_new_jobs().shards;
 
     std::optional<Id> last;
     PlainPush jobs(inserts, runs.size(), effects.get(), [&](std::size_t, const Id& id) {
@@ -135,7 +135,7 @@ void ScheduledJobs::push(
     });
     const bool committed = transact([&](db::Transaction& transaction) {
         if (shards_) // the schedule's row is on the coordinator
-            shards_->require_two_phase_commit(query::run_in(transaction), inserts.buckets.front());
+            shards_->require_two_phase_commit(query::run_in(transaction), inserts.shards.front());
         last.reset();
         jobs.run(transaction, PlainPush::Commit::by_caller);
         if (!last && schedule.overlap == Overlap::skip)

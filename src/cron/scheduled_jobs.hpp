@@ -60,7 +60,7 @@ private:
     TableSpec fitted_{target_.description()}; // for inserts
     PushEffects::Source effects_;
     mutable InsertCache statements_;
-    std::shared_ptr<query::ShardMap> shards_; // null without buckets
+    std::shared_ptr<query::ShardMap> shards_; // null without shards
 };
 
 } // namespace rowq::detail::cron

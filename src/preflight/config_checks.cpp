@@ -27,13 +27,13 @@ std::string dead_letter_table(const Request& request) {
 namespace {
 
 Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalog) {
-    if (!table.bucketed()) return {};
+    if (!table.sharded()) return {};
     Findings findings;
-    const auto* bucket = catalog.find(table.column(Role::bucket));
-    if (bucket != nullptr && !sql::is_bucket_column(bucket))
+    const auto* shard = catalog.find(table.column(Role::bucket));
+    if (shard != nullptr && !sql::is_bucket_column(shard))
         findings.push_back(
             {ErrorCode::schema,
-             fmt::format("column \"{}\" is not defined as a bucket column", bucket->name),
+             fmt::format("column \"{}\" is not defined as a bucket column", shard->name),
              "copy its definition from \"rowq init --with distributed --print\""});
     const auto* key = table.keyed() ? catalog.find(table.column(Role::partition_key)) : nullptr;
     if (key != nullptr && key->type != "text")
@@ -123,6 +123,13 @@ Findings check_columns(
     if (request.routes_kinds &&
         (kind == nullptr || (kind->may_be_missing && catalog.find(kind->name) == nullptr)))
         findings.push_back({ErrorCode::schema, missing_kind_column(dialect, request.table)});
+    if (const auto* described = request.table.find(Role::partition_key);
+        described != nullptr && described->may_be_missing &&
+        catalog.find(described->name) == nullptr &&
+        (request.options.fair || groups_by_key(request.table.ordering())))
+        findings.push_back(
+            {ErrorCode::schema, "the table has no partition_key column",
+             "repeat \"rowq init\" to add it"});
     for (const auto& part : request.table.lock_key()) {
         if (part.is_column) require(part.text, "the lock key");
     }

@@ -33,7 +33,7 @@ private:
     std::size_t encoded_ = 0, inserted_ = 0; // numbers of jobs
     Inserts::Chunk chunk_ = inserts_.chunk(encoded_, count_);
     bool has_first_chunk_ = true;
-    decltype(Inserts::buckets) encoded_for_ = inserts_.buckets;
+    decltype(Inserts::shards) encoded_for_ = inserts_.shards;
 };
 
 } // namespace rowq::detail

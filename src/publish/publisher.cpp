@@ -242,20 +242,20 @@ std::ptrdiff_t PublisherCore::Push::jobs_with_keys() const {
 
 void PublisherCore::Push::choose_node() {
     auto node = state_.shards->node_for_new_jobs();
-    inserts_.buckets = std::move(node.buckets);
+    inserts_.shards = std::move(node.shards);
     is_remote_ = !node.is_local;
 }
 
-// Jobs without a key may go to any bucket, so they avoid a node that fails and a shard that is locked.
+// Jobs without a key may go to any shard, so they avoid a node that fails and a shard that is locked.
 // Returns false if nothing was written.
 bool PublisherCore::Push::try_nodes(const db::Database::Work& work) {
     if (session_ || handler_ != nullptr || jobs_with_keys() > 0) return false;
     constexpr int max_tries = 5;
     const db::RunOptions options{.lock = std::chrono::milliseconds(250), .grows_pool = true};
     for (int i = 0; i < max_tries; ++i) try {
-            query::ShardMap::run(
-                state_.shards.get(), inserts_.buckets.front(), options,
-                [&](const auto& limits) { return database_->transact(work, limits); });
+            state_.shards->run(inserts_.shards.front(), options, [&](const auto& limits) {
+                return database_->transact(work, limits);
+            });
             return true;
         } catch (const Error& error) {
             if (error.outcome_unknown() || (!error.connection_lost() && !error.retryable())) throw;
@@ -405,7 +405,7 @@ PublisherCore::PublisherCore(
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker)(table);
     state_->transition_effects = control::transition_effects_of(broker, table);
-    if (table.bucketed())
+    if (table.sharded())
         state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     try {
         check_destination(table, queue, row_mode);
@@ -439,7 +439,7 @@ std::vector<Id> PublisherCore::push(
 std::vector<PushResult> PublisherCore::push_unique(
     const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
     const UniqueOptions& options) {
-    if (state_->table.bucketed())
+    if (state_->table.sharded())
         state_->reject(
             "unique keys are not supported on a table with buckets, because no index spans them: keep "
             "unique jobs in a table that is not distributed");

@@ -23,7 +23,7 @@ void check_queue_name(const TableSpec& table, std::string_view queue) {
 
 void check_destination(const TableSpec& table, std::string_view queue, bool row_mode) {
     check_queue_name(table, queue);
-    if (row_mode && table.bucketed() && table.keyed())
+    if (row_mode && table.sharded() && table.keyed())
         reject_push(
             "row mode cannot publish partition keys to a table with buckets: describe a payload "
             "column, and set the key in the push options");

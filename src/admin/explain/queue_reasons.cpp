@@ -88,24 +88,6 @@ void add_limit(const Situation& at, Reasons& reasons, const ReachedLimit& reache
               {"partition_key", key}})});
 }
 
-void add_partition_key(const Situation& at, Reasons& reasons) {
-    const auto& peer = at.facts.running_with_partition_key;
-    if (!peer || at.facts.fifo_head) return;
-    const auto unordered = [](const Subscriber& one) {
-        return one.subscription->order == Ordering::none;
-    };
-    if (std::ranges::any_of(at.subscribers, unordered)) return;
-    const auto key = as_text(at.facts.columns.partition_key).value_or("");
-    reasons.push_back(
-        {"behind_partition_key",
-         fmt::format(
-             "Job {} is running, and a process runs the jobs of partition key {} one at a time.",
-             rowq::to_string(*peer), key),
-         fmt::format("Wait for that job, or see {}.", at.command("explain", *peer)),
-         {{"partition_key", key}},
-         peer});
-}
-
 void add_fifo_head(const Situation& at, Reasons& reasons) {
     if (!at.facts.fifo_head) return;
     const auto& [head, group, order] = *at.facts.fifo_head;

@@ -32,7 +32,6 @@ std::vector<Reason> decide_reasons(const JobFacts& facts) {
     add_skipped(at, reasons);
     add_row_lock(at, reasons);
     add_key_lock(at, reasons);
-    add_partition_key(at, reasons);
     if (!head_is_due) add_fifo_head(at, reasons);
     for (const auto& reached : facts.limits) add_limit(at, reasons, reached);
     add_no_worker(at, reasons);

@@ -141,7 +141,7 @@ sql::InitOptions upgrade_table(
     // A table without keys has no order to lose. Once it has the column, nothing else shows that.
     if (schema.job_table_catalog().find("partition_key") == nullptr &&
         control::look_up_registration(schema).registration)
-        schema.write(schema.statements().register_no_order());
+        schema.write(schema.statements().register_new_key_column());
     TableUpgrade upgrade(database, options, lock_timeout);
     upgrade.add_columns();
     upgrade.add_indexes();

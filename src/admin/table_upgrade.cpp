@@ -47,9 +47,7 @@ void TableUpgrade::adapt_to_cluster() {
 void TableUpgrade::alter(const std::string& statement) try {
     schema_.alter(statement);
 } catch (const Error& error) {
-    const bool has_column = error.sqlstate() == "42701" || error.sqlstate() == "42S21" ||
-                            error.server_text().starts_with("duplicate column");
-    if (error.cause() != ErrorCause::duplicate && !has_column) throw;
+    if (error.cause() != ErrorCause::duplicate) throw;
 }
 
 void TableUpgrade::run_outside_transaction(const std::string& statement) try {

@@ -330,9 +330,12 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
     const auto grow_pool = [this](std::size_t count) { add_service_connections(count); };
     if (retention_.emplace(runtime_, consumers).has_work()) grow_pool(1);
     key_upkeep_.clear();
+    std::map<std::string, std::shared_ptr<broker::SharedKeyUpkeep>> upkeep_by_table;
     for (const auto& consumer : consumers) {
-        if (consumer->config().table.has(Role::unique_key))
-            key_upkeep_.emplace_back(runtime_, broker::key_upkeep(*consumer));
+        if (!consumer->config().table.has(Role::unique_key)) continue;
+        auto& shared = upkeep_by_table[consumer->config().table.name()];
+        if (!shared) shared = std::make_shared<broker::SharedKeyUpkeep>();
+        key_upkeep_.emplace_back(runtime_, broker::key_upkeep(*consumer, shared));
     }
     if (!key_upkeep_.empty()) grow_pool(1);
     schedules_.open(

@@ -18,17 +18,26 @@ namespace {
 
 class KeyUpkeep {
 public:
-    explicit KeyUpkeep(const consume::Consumer& consumer) : consumer_(consumer) {}
+    KeyUpkeep(const consume::Consumer& consumer, std::shared_ptr<SharedKeyUpkeep> shared)
+        : consumer_(consumer), shared_(std::move(shared)) {}
 
     // Goes on without a pause while it finds a full page of work, so it keeps up with publishers.
     runtime::Time operator()(runtime::Time started) try {
         using namespace std::chrono_literals;
+        std::unique_lock lock(shared_->mutex);
+        if (started >= shared_->next_pruning && prune_windows() < page)
+            shared_->next_pruning = started + 10s;
+        const bool has_windows_to_prune = started >= shared_->next_pruning;
+        if (started >= shared_->idle_until && read(sql_.any_deferred_in_table, 1).rows() == 0)
+            shared_->idle_until = started + 500ms;
+        if (started < shared_->idle_until)
+            return has_windows_to_prune ? started : shared_->idle_until;
+        lock.unlock();
         const bool waiting = read(sql_.any_deferred, 1).rows() > 0;
         const bool promoted_many = waiting && promote_jobs() > page / 2;
-        if (started >= next_pruning_ && prune_windows() < page) next_pruning_ = started + 10s;
         if (waiting) delete_replaced_jobs();
         const auto now = runtime::Time::clock::now();
-        if (promoted_many || started >= next_pruning_) return now;
+        if (promoted_many || has_windows_to_prune) return now;
         return now +
                std::clamp<runtime::Time::duration>(9 * (now - started), waiting ? 50ms : 500ms, 5s);
     } catch (const Error& error) {
@@ -160,14 +169,17 @@ private:
     }
 
     const consume::Consumer& consumer_;
+    std::shared_ptr<SharedKeyUpkeep> shared_;
     const claim::Queue& queue_ = consumer_.queue();
     db::RunOptions limits_ = queue_.database.lock_limits(std::chrono::milliseconds(250));
     sql::UniqueJobSql sql_{{queue_.dialect, queue_.table, queue_.schema->catalog()}};
-    runtime::Time next_pruning_{};
 };
 
 } // namespace
 
-runtime::Service::Step key_upkeep(const consume::Consumer& consumer) { return KeyUpkeep(consumer); }
+runtime::Service::Step key_upkeep(
+    const consume::Consumer& consumer, std::shared_ptr<SharedKeyUpkeep> shared) {
+    return KeyUpkeep(consumer, std::move(shared));
+}
 
 } // namespace rowq::detail::broker

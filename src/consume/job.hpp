@@ -63,6 +63,9 @@ public:
     [[nodiscard]] virtual bool waits() const noexcept = 0;
     // Whether the job must not start, because it never has and its deadline has passed.
     [[nodiscard]] virtual bool is_overdue() const = 0;
+    // Called last before the handler. Sends no statement for a receiver. If it throws Error, the job is
+    // released.
+    virtual void start() = 0;
     // These two are called for the settlement, on any thread, and must not block.
     virtual void add_effects(
         const Decision& decision, bool has_run, claim::Effects& effects) noexcept = 0;

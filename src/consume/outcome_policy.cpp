@@ -116,9 +116,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
             if (auto waiting = suspension(job)) return waiting;
             if (attachment->is_overdue()) return supervisor_.expiry(job);
         } catch (const Error& error) {
-            reporter_.report_error(queue_.located(error, job.id()), job.attempt());
-            delivery_history_.delay(job, std::chrono::seconds(control::is_outage(error) ? 1 : 10));
-            return Decision{};
+            return after_attachment_error(job, error);
         }
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
@@ -165,7 +163,20 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
                       "so the job was postponed without being run");
     }
     if (attempt > job.attempt()) job.override_attempt(attempt);
+    if (auto* attachment = job.attachment()) try {
+            attachment->start();
+            if (attachment->is_overdue())
+                return supervisor_.expiry(job); // start() may have blocked
+        } catch (const Error& error) {
+            return after_attachment_error(job, error);
+        }
     return std::nullopt;
+}
+
+Decision OutcomePolicy::after_attachment_error(const Job& job, const Error& error) {
+    reporter_.report_error(queue_.located(error, job.id()), job.attempt());
+    delivery_history_.delay(job, std::chrono::seconds(control::is_outage(error) ? 1 : 10));
+    return {};
 }
 
 // A job may be far beyond the default limit because other workers have none. It then gets one more

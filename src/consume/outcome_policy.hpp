@@ -42,6 +42,7 @@ public:
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
 
 private:
+    [[nodiscard]] Decision after_attachment_error(const Job& job, const Error& error);
     [[nodiscard]] bool has_no_attempt_left(const Job& job, int attempt) const;
     [[nodiscard]] bool is_interrupted(const Job& job) const;
     [[nodiscard]] Decision after_return(const Job& job, Outcome outcome, bool interrupted);

@@ -19,6 +19,16 @@ std::vector<WorkerInfo> visible_workers(db::Database& database, const std::strin
     return {};
 }
 
+// Otherwise the worker would run plain jobs, while all waiting jobs stall.
+void require_wakeups(db::Database& database, const std::string& job_table) {
+    Schema schema(database, job_table);
+    const auto access = schema.locate(sql::wakeups_table);
+    if (access == TableAccess::readable || schema.locate(sql::waits_table) != TableAccess::readable)
+        return;
+    schema.require(
+        access, "a worker", "GRANT SELECT, INSERT, UPDATE, DELETE on rowq_wakeups to this user");
+}
+
 } // namespace
 
 void shut_out_old_versions(Schema& schema) {
@@ -27,6 +37,7 @@ void shut_out_old_versions(Schema& schema) {
 }
 
 void require_same_format(db::Database& database, const std::string& job_table) {
+    require_wakeups(database, job_table);
     for (const auto& worker : visible_workers(database, job_table)) {
         if (!worker.error.empty() || worker.data_format == data_format) continue;
         throw Error(

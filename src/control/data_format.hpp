@@ -19,6 +19,7 @@ void shut_out_old_versions(Schema& schema);
 
 // Throws `invalid_config` if a live worker of the table has another format. Heartbeats are optional,
 // so it is no error if their table is missing, locked or hidden from the user.
+// Throws `schema` if the user has only the control tables of the earlier format.
 void require_same_format(db::Database& database, const std::string& job_table);
 
 } // namespace rowq::detail::control

@@ -24,7 +24,8 @@ bool has_settings(const db::Result& rows) {
 Lookup decode_registration(const db::Result& rows, const std::string& job_table) {
     if (!has_settings(rows)) return {};
     const bool allows_overlap = as_text(rows.at(0, 2)) == to_string(Ordering::none);
-    const auto order = allows_overlap ? std::nullopt : as_text(rows.at(0, 2));
+    const bool has_new_key_column = as_text(rows.at(0, 2)) == sql::new_key_column_mark;
+    const auto order = allows_overlap || has_new_key_column ? std::nullopt : as_text(rows.at(0, 2));
     Registration found{
         as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
         parse_ordering(order.value_or(""))};
@@ -44,7 +45,11 @@ Lookup decode_registration(const db::Result& rows, const std::string& job_table)
                 "support: upgrade rowq, or run \"{} --delete\"",
                 sql::registrations_table, command_for("register", job_table)))
             .at(job_table, "");
-    return {.registration = found, .allows_overlap = allows_overlap, .has_format_mark = has_mark};
+    return {
+        .registration = found,
+        .allows_overlap = allows_overlap,
+        .has_new_key_column = has_new_key_column,
+        .has_format_mark = has_mark};
 }
 
 Lookup read_registration(Schema& schema) {
@@ -235,6 +240,9 @@ preflight::Findings RegistrationCheck::check_order_is_chosen(
     const TableSpec& table, const sql::Catalog& catalog) const {
     if (!table.keyed() || table.has_chosen_ordering() || table.fair() || table.only_job() ||
         tables_.at(table.name()).stored.allows_overlap || sql::never_ordered_keys(table, catalog))
+        return {};
+    if (tables_.at(table.name()).stored.has_new_key_column &&
+        table.column(Role::partition_key) == "partition_key")
         return {};
     auto unordered = registration_of(table);
     unordered.order = Ordering::none;

@@ -22,8 +22,9 @@ bool unregister_table(Schema& schema);
 
 struct Lookup {
     std::optional<Registration> registration = {};
-    bool denied = false;         // the control tables exist, but the user may not read them
-    bool allows_overlap = false; // the order `none` was chosen for the table
+    bool denied = false;             // the control tables exist, but the user may not read them
+    bool allows_overlap = false;     // the order `none` was chosen for the table
+    bool has_new_key_column = false; // see sql::new_key_column_mark
     bool has_format_mark = false;
 };
 // Like find_registration(), but a missing privilege is no error: control tables are optional.

@@ -37,6 +37,7 @@ std::string Marker::added_to(std::string_view headers) const {
     if (keep_result) fields.push_back({"keep_ms", std::to_string(keep_result->count())});
     if (result_is_optional) fields.push_back({"optional", "true"});
     if (expires_at) fields.push_back({"expires_at", quote_json(format_timestamp(*expires_at))});
+    if (!table.empty()) fields.push_back({"table", quote_json(table)});
     if (has_parents) fields.push_back({"after", "true"});
     if (!group.empty()) fields.push_back({"group", quote_json(group)});
     auto members = split_json_object(headers).value_or(JsonMembers());
@@ -54,6 +55,7 @@ std::optional<Marker> Marker::take_from(std::string& headers) {
     for (const auto& field : split_json_object(found->json).value_or(JsonMembers())) {
         if (field.name == "optional") marker.result_is_optional = true;
         if (field.name == "expires_at") marker.expires_at = as_timestamp(column_value(field));
+        if (field.name == "table") marker.table = as_text(column_value(field)).value_or("");
         if (field.name == "after") marker.has_parents = true;
         if (field.name == "group") marker.group = as_text(column_value(field)).value_or("");
         if (field.name == "keep_ms")

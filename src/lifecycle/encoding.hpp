@@ -55,6 +55,7 @@ struct Marker {
     bool has_parents = false;
     std::string group = {};
     std::optional<Timestamp> expires_at = {};
+    std::string table = {}; // where the deadline applies, which is not in a dead-letter table
 
     [[nodiscard]] bool is_overdue(Timestamp now) const { return expires_at && *expires_at <= now; }
 

@@ -38,11 +38,12 @@ std::vector<Transition> make_transitions() {
         {E::dependency_failed,  {waiting}, failed_by_dependency, {.result = R::dead, .rechecks_waits = true}},
         {E::dependency_revived, {failed_by_dependency}, waiting, {.result = R::pending, .rechecks_waits = true}},
         // Only before the job's first start. A `running` job has then been claimed, but not started.
-        {E::expire, {due, deferred, scheduled, retrying, waiting, running}, expired, {.result = R::expired}},
+        {E::expire, {due, deferred, scheduled, retrying, waiting, running}, expired,
+            {.result = R::expired, .rechecks_waits = true}},
 
         {E::retry_now,   {scheduled, retrying}, due},
         {E::move,        queued,     std::nullopt},
-        {E::cancel,      unfinished, cancelled, {.result = R::cancelled}},
+        {E::cancel,      unfinished, cancelled, {.result = R::cancelled, .rechecks_waits = true}},
         // A job that was cancelled or expired during a wait keeps its waits, and returns to `waiting`.
         {E::redrive,     {dead, cancelled, expired}, due,     redrive},
         {E::redrive,     {failed_by_dependency},     waiting, redrive},

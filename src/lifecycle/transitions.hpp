@@ -66,7 +66,7 @@ enum class Event : std::uint8_t {
     prune, // retention or a purge deletes it
 };
 
-// What changes outside the job's row, in the same transaction.
+// What changes outside the job's row, in the same transaction. A unique key is in the row; see has_ended().
 struct Effects {
     // The new state of the job's promise, if it keeps a result. Its waiters get a wake-up.
     std::optional<ResultState> result = {};

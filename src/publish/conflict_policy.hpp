@@ -14,8 +14,8 @@ struct ExistingJob {
     std::size_t slot = 0;
     bool running = false;
     bool ending = false; // it has ended, is being cancelled, or will expire instead of starting
-    // It may never do its work from the beginning again: it has stored steps, or may have crashed on
-    // its last attempt.
+    // It may never do its work from the beginning again: it has stored steps, may have crashed on
+    // its last attempt, or may expire or die with a parent.
     bool may_skip_work = false;
     lifecycle::Marker marker = {};
     bool only_callers =

@@ -142,10 +142,15 @@ void ExistingJobs::find_claimed(db::Transaction& in, Jobs& jobs) {
 void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     if (policy_ == OnConflict::replace) return;
     const auto now = inserts_.clock.now();
+    const auto& options = inserts_.settings.front().options;
     std::vector<ExistingJob*> asked;
     std::vector<Id> ids;
     std::vector<sql::Statement> selects;
     for (auto& job : jobs) {
+        // Such a job may end without a run. A new one with the same option takes that risk too.
+        job.may_skip_work =
+            (job.marker.expires_at && !options.expires) ||
+            (job.marker.has_parents && options.after.empty() && !options.after_group);
         const bool is_followed =
             policy_ == OnConflict::follow && !job.running && !job.deferred() && !job.only_callers;
         if (job.gone || job.ending || (!is_followed && !job.marker.is_overdue(now))) continue;
@@ -163,7 +168,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
         crashed.insert(query::decode_id(selects.back(), id));
     for (std::size_t i = 0; i < asked.size(); ++i) {
         const bool has_steps = table_.reads_steps && results[i].rows() > 0;
-        asked[i]->may_skip_work = has_steps || !table_.reads_steps || crashed.contains(ids[i]);
+        asked[i]->may_skip_work |= has_steps || !table_.reads_steps || crashed.contains(ids[i]);
         asked[i]->ending = !has_steps && asked[i]->marker.is_overdue(now);
     }
 }

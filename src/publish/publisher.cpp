@@ -405,8 +405,7 @@ PublisherCore::PublisherCore(
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker)(table);
     state_->transition_effects = control::transition_effects_of(broker, table);
-    if (table.sharded())
-        state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
+    if (table.sharded()) state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     try {
         check_destination(table, queue, row_mode);
     } catch (const Error& error) {

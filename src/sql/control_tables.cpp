@@ -110,11 +110,20 @@ std::vector<Migration> ControlSql::migrations() const {
             {{"scope", "(scope)", ""},
              {"ticket", "(table_name, ticket)", "ticket > 0"},
              {"check_us", "(table_name, check_us)", ""}}));
+    // Earlier versions left no record when a wait ended, so each waiting job gets a wake-up.
     add(wakeups_table,
         {create(
-            wakeups_table, {table, "due_us bigint NOT NULL", id,
-                            "subjects " + pick("bytea", "blob", "blob") + " NOT NULL",
-                            "PRIMARY KEY (table_name, due_us, id)"})});
+             wakeups_table, {table, "due_us bigint NOT NULL", id,
+                             "subjects " + pick("bytea", "blob", "blob") + " NOT NULL",
+                             "PRIMARY KEY (table_name, due_us, id)"}),
+         fmt::format(
+             "INSERT INTO {} (table_name, due_us, id, subjects) SELECT table_name, 1, ticket, {} FROM {}"
+             " WHERE ticket > 0{}",
+             qualified(wakeups_table),
+             pick(
+                 "convert_to('check:' || job_id, 'UTF8')", "CONCAT('check:', job_id)",
+                 "'check:' || job_id"),
+             qualified(waits_table), on_duplicate("id, due_us, table_name", ""))});
     return steps;
 }
 
@@ -251,10 +260,16 @@ std::string ControlSql::insert_own_lock_key_if_new() const {
         select_if_exists(relation_), on_duplicate("table_name", ""));
 }
 
+std::string ControlSql::register_new_key_column() const {
+    return fmt::format(
+        "UPDATE {} SET fifo_order = '{}' WHERE table_name = {} AND fifo_order IS NULL",
+        qualified(registrations_table), new_key_column_mark, job_table_key());
+}
+
 std::string ControlSql::register_no_order() const {
     return fmt::format(
-        "UPDATE {} SET fifo_order = 'none' WHERE table_name = {} AND fifo_order IS NULL",
-        qualified(registrations_table), job_table_key());
+        "UPDATE {} SET fifo_order = 'none' WHERE table_name = {} AND (fifo_order IS NULL OR fifo_order = '{}')",
+        qualified(registrations_table), job_table_key(), new_key_column_mark);
 }
 
 std::string ControlSql::mark_registrations() const {

@@ -30,6 +30,10 @@ inline constexpr std::string_view format_mark = "+format-2";
 // What rowq 0.10 wrote in that place if the table had unique keys.
 inline constexpr std::string_view previous_format_mark = "+unique-keys";
 
+// In place of an order: `rowq init` has added the column partition_key, so that column never had one.
+// Workers may have used another column as their key, for which the owner still has to choose.
+inline constexpr std::string_view new_key_column_mark = "new-key-column";
+
 // One version of the control tables. The last statement records the version.
 struct Migration {
     int version = 0;
@@ -71,6 +75,7 @@ public:
     [[nodiscard]] std::string insert_own_lock_key_if_new() const;
     // Records that the jobs of a partition key may overlap, unless a FIFO order is registered.
     [[nodiscard]] std::string register_no_order() const;
+    [[nodiscard]] std::string register_new_key_column() const;
     // Gives format_mark to the job table's registration, if an earlier version has written it.
     [[nodiscard]] std::string mark_registration() const;
     // The same for all registrations of the schema. Also marks the job table if it is unregistered, and

@@ -188,8 +188,7 @@ std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table) 
 std::vector<std::string> missing_columns_ddl(
     const Dialect& dialect, const InitOptions& options, const Catalog& catalog) {
     std::vector<std::string> columns{"kind varchar(255)", "partition_key varchar(255)"};
-    if (&dialect == &postgres_dialect() || &dialect == &sqlite_dialect())
-        columns = {"kind text", "partition_key text"};
+    if (dialect.index_features().unbounded_text) columns = {"kind text", "partition_key text"};
     if (!options.sharded)
         std::ranges::move(unique_key_columns(dialect), std::back_inserter(columns));
     std::vector<std::string> statements;
@@ -226,7 +225,7 @@ bool has_index_of(const Dialect& dialect, const Catalog& catalog, std::string_vi
 
 std::optional<ConcurrentIndex> concurrent_index(
     const Dialect& dialect, const TableSpec& table, std::string index_ddl) {
-    if (&dialect != &postgres_dialect()) return std::nullopt;
+    if (!dialect.index_features().concurrent_builds) return std::nullopt;
     constexpr std::string_view before_name = "IF NOT EXISTS ";
     const auto clause = index_ddl.find(before_name);
     const auto start = clause + before_name.size();

@@ -96,6 +96,8 @@ struct IndexFeatures {
     // A lookup in a unique index ends at the first match, although an old snapshot may show two.
     bool stops_at_first_match = false;
     bool recursive_skip_scan = false; // a recursive query can jump from one value to the next
+    bool unbounded_text = false;      // a text column without a length can be indexed
+    bool concurrent_builds = false;   // CREATE INDEX CONCURRENTLY
 };
 
 // What a database can do. Code that differs between databases asks for the capability that it depends

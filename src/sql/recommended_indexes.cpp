@@ -107,9 +107,11 @@ std::optional<IndexAdvice> key_index_advice(
     const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
-    const std::string hint = is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "";
+    const std::string hint =
+        is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "";
     return IndexAdvice{
-        "no index finds the pending jobs of one partition key, so claims slow down as the table grows" + hint,
+        "no index finds the pending jobs of one partition key, so claims slow down as the table grows" +
+            hint,
         claim_index_ddl(dialect, by_key)};
 }
 

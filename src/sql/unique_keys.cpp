@@ -277,6 +277,9 @@ Statement select_awaited_job(const TableSql& t) {
 
 UniqueJobSql::UniqueJobSql(const TableSql& t)
     : take_write_lock(set_slot(t, "NULL", " WHERE false")),
+      any_deferred_in_table(t.statement(
+          "SELECT 1 FROM " + t.name + " WHERE " + slot_of(t) + " > 0 ORDER BY " + slot_of(t) +
+          " DESC LIMIT 1")),
       any_deferred(select_deferred(t, "1", {})),
       promotable(select_deferred(
           t,

@@ -68,6 +68,7 @@ struct UniqueJobSql {
     explicit UniqueJobSql(const TableSql& t);
 
     Statement take_write_lock; // SQLite; changes nothing
+    Statement any_deferred_in_table;
     // These read the subscription's deferred jobs. `promotable` selects the id, key and queue of up to
     // Parameter::limit that can take their key, and the ended job that is still in slot 0, or NULL.
     // `replacing` selects the id and key of those in slot 2, and the failed job that each replaces.

@@ -62,12 +62,6 @@ Statement select_agenda(const WorkflowSql& w) {
         fmt::arg("table", w.table_key()), fmt::arg("sweep", is_sweep_row));
 }
 
-std::string select_any_active_wait(const ControlSql& control) {
-    return fmt::format(
-        "SELECT 1 FROM {} WHERE table_name = {} AND ticket > 0 LIMIT 1",
-        control.qualified(waits_table), control.job_table_key());
-}
-
 Statement move_sweep(
     const WorkflowSql& w, const std::optional<std::string>& from, const std::string& to) {
     const Sql position = Sql::value(copy_bytes(to));

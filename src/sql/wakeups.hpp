@@ -22,7 +22,6 @@ struct Wakeup {
 // Selects one row: the earliest due_us of a wake-up, the earliest check_us of a wait, the version of an
 // active wait, and the position of the sweep. Each is NULL if there is none.
 [[nodiscard]] Statement select_agenda(const WorkflowSql& w);
-[[nodiscard]] std::string select_any_active_wait(const ControlSql& control);
 // The sweep keeps its position in a row that is never due. This changes one row, provided that the
 // position is still `from`.
 [[nodiscard]] Statement move_sweep(

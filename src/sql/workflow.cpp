@@ -81,19 +81,19 @@ WorkflowSql::Inserts WorkflowSql::inserts(
     const std::string& table, Names columns, std::size_t key_size, Names updated,
     std::string_view condition) const {
     constexpr std::size_t max_rows = 128;
-    const bool is_mysql = !t_.dialect.capabilities().on_conflict,
-               ignores = is_mysql && updated.empty();
+    const bool on_conflict = t_.dialect.capabilities().on_conflict,
+               ignores = !on_conflict && updated.empty();
     std::vector<std::string> assignments;
     for (const auto& column : updated)
         assignments.push_back(
-            !is_mysql ? fmt::format("{0} = excluded.{0}", column)
+            on_conflict ? fmt::format("{0} = excluded.{0}", column)
             : condition.empty()
                 ? fmt::format("{0} = VALUES({0})", column)
                 : fmt::format("{0} = IF({1}, VALUES({0}), {0})", column, condition));
     auto conflict = control_.on_duplicate(
         fmt::format("{}, table_name", fmt::join(columns.first(key_size), ", ")),
         joined(assignments, ", "));
-    if (!is_mysql && !condition.empty()) conflict.append(" WHERE ").append(condition);
+    if (on_conflict && !condition.empty()) conflict.append(" WHERE ").append(condition);
     auto text = fmt::format(
         "INSERT {}INTO {} ({}, table_name) VALUES", ignores ? "IGNORE " : "", table,
         fmt::join(columns, ", "));

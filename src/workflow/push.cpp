@@ -53,8 +53,11 @@ public:
         }
         Effects effects;
         for (const auto& group : groups) join_group(in, group);
-        auto known = hold(in, {parents.begin(), parents.end()});
-        Reader(*store_, &in).omit_reused_ids(known);
+        const Names parent_scopes(parents.begin(), parents.end());
+        // A promise under such a parent's id is that of an earlier job.
+        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_scopes))
+            store_->reject_unknown(plain);
+        const auto known = hold(in, parent_scopes);
         for (const auto& one : parents) {
             if (!known.contains(one) ||
                 (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
@@ -69,7 +72,7 @@ public:
         for (const auto& job : jobs) add_waits(job, known, effects);
         for (const auto& job : jobs) {
             if (const auto deadline = plan_of(job).marker.expires_at)
-                recheck_job(*store_, store_->key_of(job.id), effects, deadline);
+                watch_deadline(*store_, store_->key_of(job.id), *deadline, now_, effects);
         }
         if (pusher_) link_to_pusher(*pusher_, jobs, effects);
         return effects;
@@ -152,7 +155,10 @@ private:
             .queue = settings.queue,
             .kind = shortened(options.kind.value_or(""), max_name_bytes)};
         if (plan.marker.result_is_optional) plan.marker.keep_result = default_keep_result;
-        if (options.expires) plan.marker.expires_at = now_ + *options.expires;
+        if (options.expires) {
+            plan.marker.expires_at = now_ + *options.expires;
+            plan.marker.table = sql::lower(store_->described().relation());
+        }
         for (const auto& parent : options.after) {
             auto name = scope::of(scope::job, store_->key_of(parent));
             if (std::ranges::count(plan.parents, name) == 0)

@@ -55,8 +55,7 @@ std::set<std::string> Reader::started(const StoredJobs& jobs) {
     std::set<std::string> found;
     for (const auto& step : stored(scopes, false)) {
         const auto job = jobs.find(scope::subject(step.scope));
-        const auto name = StepName::parse(step.name);
-        if (job != jobs.end() && name && name->incarnation == job->second.incarnation)
+        if (job != jobs.end() && StepName::may_belong_to(step.name, job->second.incarnation))
             found.insert(job->first);
     }
     return found;
@@ -153,21 +152,30 @@ Promises Reader::promises(const Names& scopes, bool with_values) {
     return by_scope;
 }
 
+// promises() has already compared the pending ones with their rows.
 void Reader::omit_reused_ids(Promises& promises) {
     Names ended;
     for (const auto& [name, promise] : promises) {
-        if (name.starts_with(scope::job) && promise.state != ResultState::pending)
-            ended.push_back(scope::subject(name));
+        if (promise.state != ResultState::pending) ended.push_back(name);
     }
-    for_each_page(ids_of(ended), [&](auto page) {
+    for (const auto& name : jobs_without_result(ended)) promises.erase(name);
+}
+
+Names Reader::jobs_without_result(const Names& scopes) {
+    Names keys, found;
+    for (const auto& one : scopes) {
+        if (one.starts_with(scope::job)) keys.push_back(scope::subject(one));
+    }
+    for_each_page(ids_of(keys), [&](auto page) {
         const auto select = sql_.select_markers(page);
         const auto rows = read(select);
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto id = query::decode_id(select, rows.at(i, 0));
             if (id && !keeps_result(Marker::in(rows.at(i, 1))))
-                promises.erase(scope::of(scope::job, rowq::to_string(*id)));
+                found.push_back(scope::of(scope::job, rowq::to_string(*id)));
         }
     });
+    return found;
 }
 
 // Returns up to `limit` for each state.

@@ -32,6 +32,8 @@ public:
     // Removes the results whose id now belongs to a job that keeps none, as after TRUNCATE. Use it
     // where a user names a job. A wait still means the job that had the id when the wait began.
     void omit_reused_ids(Promises& promises);
+    // Returns the scopes whose job is in the table and keeps no result.
+    [[nodiscard]] Names jobs_without_result(const Names& scopes);
 
     // These three throw `not_found`.
     [[nodiscard]] std::vector<JobResult> results(const Names& scopes, const Promises& found);

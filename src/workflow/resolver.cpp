@@ -59,6 +59,12 @@ void Resolver::notify(std::optional<Timestamp> timeout) {
     if (timeout) next_timer_ = std::min(next_timer_, *timeout);
 }
 
+void Resolver::write_soon(claim::Effect statement) {
+    const std::lock_guard lock(mutex_);
+    unwritten_.push_back(std::move(statement));
+    resolving_.wake();
+}
+
 // A table that cannot have workflows is no problem until a push or a handler asks for one.
 bool Resolver::is_usable(Time now) try {
     if (store_->is_open() || now < next_search_ || !callbacks_.has_control_tables())
@@ -68,19 +74,7 @@ bool Resolver::is_usable(Time now) try {
 } catch (const Error& error) {
     if (!control::is_unavailable(error) && error.code() != ErrorCode::invalid_config) throw;
     next_search_ = now + 3s;
-    if (!std::exchange(has_looked_for_waits_, true)) warn_if_jobs_wait(error);
     return false;
-}
-
-// Jobs may be waiting in control tables that have yet to be migrated, or to be granted to this user.
-void Resolver::warn_if_jobs_wait(const Error& reason) try {
-    const auto database = store_->database();
-    control::Schema schema(*database, store_->described().name());
-    if (schema.locate(sql::waits_table) == control::TableAccess::readable &&
-        schema.read(sql::select_any_active_wait(schema.statements())).rows() > 0)
-        warn_once("wake waiting jobs", reason);
-} catch (const Error& error) {
-    if (!control::is_unavailable(error)) throw;
 }
 
 // A settlement does this too, but not for a job that dies before its handler asks for its steps.
@@ -116,7 +110,9 @@ Resolver::Time Resolver::resolve_due(Time now) {
     std::unique_lock lock(mutex_);
     const bool is_notified = std::exchange(is_notified_, false);
     const bool polls = now >= next_poll_ || next_timer_ <= store_->now();
+    const auto unwritten = std::exchange(unwritten_, {});
     lock.unlock();
+    attempt("record the start of a job", [&] { store_->write_briefly(unwritten); });
     if (polls) next_poll_ = now + agenda_interval;
     const auto changes = changes_;
     bool has_more = false;

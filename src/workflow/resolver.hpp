@@ -30,6 +30,8 @@ public:
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
     void notify(std::optional<Timestamp> timeout = {});
+    // Commits a statement in the background, together with others. Tries only once.
+    void write_soon(claim::Effect statement);
     // Does all work that is due, on the calling thread.
     void catch_up();
 
@@ -37,7 +39,6 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
-    void warn_if_jobs_wait(const Error& reason);
     void register_dead_letter_tables();
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
@@ -61,11 +62,11 @@ private:
     std::set<std::string> unregistered_tables_;
     Time next_poll_ = {};
     Time next_search_ = {};
-    bool has_looked_for_waits_ = false;
     std::size_t changes_ = 0;
 
     std::mutex mutex_; // guards the next members
     bool is_notified_ = false;
+    Effects unwritten_;
     Time next_pass_ = {};
     Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
     std::set<std::string_view> failing_;      // actions

@@ -27,11 +27,7 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     const auto now = store.now();
     const auto add_rows = [&](std::string_view table) {
         for (const auto& [job, row] : reader.jobs(jobs, table)) {
-            // Without a dead state, a job that has ended cannot be redriven.
-            const bool is_final =
-                row.state == lifecycle::State::done ||
-                (lifecycle::has_ended(row.state) && !store.described().has_dead_state());
-            if (!is_final) needed[job] = now + idle_recheck_interval;
+            if (store.may_run_again(row)) needed[job] = now + idle_recheck_interval;
         }
     };
     add_rows("");

@@ -3,7 +3,6 @@
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 #include "workflow/retention.hpp"
-#include "workflow/wakeups.hpp"
 
 #include <rowq/failure.hpp>
 
@@ -45,7 +44,7 @@ void Run::prepare() try {
     if (std::exchange(prepared_, true)) return;
     store_.statements();
     if (marker_.has_parents) wait_for_parents();
-    if (marker_.expires_at && !suspended_) record_start();
+    is_first_start_ = marker_.expires_at && !suspended_ && !has_started_before();
 } catch (const Error& error) {
     failure_ = error;
     throw;
@@ -64,17 +63,25 @@ void Run::wait_for_parents() {
 }
 
 // The attempt column cannot tell whether a job has started: a snooze uses no attempt, and a crash uses
-// one of each prefetched job. So the first start is stored like a step, before the handler runs.
-void Run::record_start() {
+// one of each prefetched job. So the first start is stored like a step.
+bool Run::has_started_before() {
     const std::lock_guard lock(steps_mutex_);
     load_steps();
-    is_first_start_ = std::ranges::none_of(steps_, [&](const auto& step) {
-        const auto name = StepName::parse(step.first);
-        return name && name->incarnation == incarnation_;
+    return std::ranges::any_of(steps_, [&](const auto& step) {
+        return StepName::may_belong_to(step.first, incarnation_.value());
     });
-    if (!is_first_start_ || is_overdue()) return;
-    start_ = store_.step_promise(key_, {incarnation_.value(), StepName::Type::start, 0, ""});
-    store_.write({Store::insert(store_.statements().add_promises, *start_)});
+}
+
+claim::Effect Run::start_record() const { return store_.start_record(key_, incarnation_.value()); }
+
+// If a receiver's record comes too late or fails, the settlement stores it. Only a crash can lose it, and
+// the job then expires, which is the safe side.
+void Run::start() {
+    if (!is_first_start_) return;
+    if (context_->has_receiver)
+        context_->resolver->write_soon(start_record());
+    else
+        store_.write({start_record()});
 }
 
 bool Run::is_overdue() const { return is_first_start_ && marker_.is_overdue(store_.now()); }
@@ -96,11 +103,9 @@ void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& 
     if (event == wait) {
         for (const auto& one : waits_) effects.push_back(Store::insert(sql.replace_waits, one));
     }
-    if (start_ &&
-        !has_run) { // the wake-up for its deadline may have come while the start was stored
-        effects.push_back(store_.bound(sql.remove_step(*start_)));
-        recheck_job(store_, key_, effects);
-    }
+    // A dead letter must not expire in its new queue either.
+    if (is_first_start_ && (has_run || event == die) && event != ack)
+        effects.push_back(start_record());
     if (has_steps_ && store_.described().keeps_done_jobs() && (event == ack || event == drop)) {
         auto end = promise_for({}, {});
         end.name = end_of_steps;

@@ -13,6 +13,7 @@ struct RunContext {
     std::shared_ptr<Resolver> resolver;
     std::string dead_letter;
     bool has_batches;
+    bool has_receiver;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
 };
@@ -28,6 +29,7 @@ public:
     void prepare() override;
     [[nodiscard]] bool waits() const noexcept override { return suspended_; }
     [[nodiscard]] bool is_overdue() const override;
+    void start() override;
     void add_effects(
         const consume::Decision& decision, bool has_run, Effects& effects) noexcept override;
     void committed(const consume::Decision& decision) noexcept override;
@@ -53,7 +55,8 @@ private:
     using StepValue = std::optional<std::string>;
 
     void wait_for_parents();
-    void record_start();
+    [[nodiscard]] bool has_started_before();
+    [[nodiscard]] claim::Effect start_record() const;
     void begin_call() const;
     void begin_wait() const;
     [[nodiscard]] StepName next_step(StepName::Type type, std::string_view name);
@@ -85,8 +88,7 @@ private:
     bool prepared_ = false;
     std::optional<Error> failure_;
     std::vector<Wait> parents_;
-    bool is_first_start_ = false;  // of a job with a deadline
-    std::optional<Promise> start_; // the record of that start
+    bool is_first_start_ = false; // of a job with a deadline
 
     std::mutex steps_mutex_;                 // guards the next members
     std::optional<std::string> incarnation_; // set once the steps are loaded

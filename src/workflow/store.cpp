@@ -34,6 +34,12 @@ std::optional<StepName> StepName::parse(std::string_view text) {
         std::string(text.substr(second + 1))};
 }
 
+bool StepName::may_belong_to(std::string_view text, std::string_view incarnation) {
+    const auto step = parse(text);
+    return step &&
+           (step->incarnation == incarnation || step->incarnation.empty() || incarnation.empty());
+}
+
 Store::Store(
     std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
     std::weak_ptr<notify::Notifier> notifier, TableSpec table)
@@ -238,6 +244,11 @@ Promise Store::step_promise(
         .changed_at = time,
         .check_at = time + recheck_interval,
         .ordinal = next_serial()};
+}
+
+claim::Effect Store::start_record(const std::string& job, const std::string& incarnation) {
+    return insert(
+        statements().add_promises, step_promise(job, {incarnation, StepName::Type::start, 0, ""}));
 }
 
 // A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.

@@ -55,6 +55,8 @@ struct StepName {
 
     [[nodiscard]] std::string text() const;
     [[nodiscard]] static std::optional<StepName> parse(std::string_view text);
+    // A description without created_at cannot tell incarnations apart, so an empty one matches any.
+    [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
 };
 
 // Connects on first use, and then remembers the table's columns. All calls that connect throw Error:
@@ -109,9 +111,16 @@ public:
     db::Results write_briefly(const Effects& changes);
 
     [[nodiscard]] StoredJobs read_jobs(const db::Result& rows);
+    // Without a dead state, a job that has ended cannot be redriven.
+    [[nodiscard]] bool may_run_again(const StoredJob& job) const noexcept {
+        return described_.has_dead_state() ? job.state != lifecycle::State::done
+                                           : !lifecycle::has_ended(job.state);
+    }
     [[nodiscard]] JobResult result_of(const Promise& promise);
     [[nodiscard]] Promise step_promise(
         const std::string& job, const StepName& step, std::optional<std::string> value = {}) const;
+    [[nodiscard]] claim::Effect start_record(
+        const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_group(const std::string& name);
     [[nodiscard]] Effects close_group(const std::string& name, ResultState state);

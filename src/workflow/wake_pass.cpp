@@ -54,6 +54,8 @@ Names WakePass::jobs_for(const std::set<std::string>& subjects) {
     for (const auto& subject : subjects) {
         if (subject.starts_with(recheck_prefix))
             jobs.insert(scope::subject(subject));
+        else if (subject.starts_with(deadline_prefix))
+            deadlines_.insert(scope::subject(subject));
         else
             scopes.push_back(subject);
     }
@@ -68,7 +70,9 @@ Names WakePass::jobs_for(const std::set<std::string>& subjects) {
         for (const auto& job : reader_.read(sql_.waiting_for(page)).values)
             jobs.insert(as_text(job).value_or(""));
     });
-    return {jobs.begin(), jobs.end()};
+    Names all_jobs(deadlines_.begin(), deadlines_.end());
+    std::ranges::set_difference(jobs, deadlines_, std::back_inserter(all_jobs));
+    return all_jobs;
 }
 
 Effects WakePass::resolve(const Names& jobs) {
@@ -92,17 +96,24 @@ Effects WakePass::survey(const Names& jobs) {
 
 // The waits are read before the rows. A job gets its wait mark together with its waits, so if the
 // mark is missing, those waits are left over from a deletion or from plain SQL.
+void WakePass::end_leftover_waits(
+    std::map<std::string, std::vector<Wait>>& waits, const StoredJobs& rows) {
+    std::erase_if(waits, [&](const auto& one) {
+        const auto row = rows.find(one.first);
+        const bool may_wait = row == rows.end()
+                                  ? !reader_.sees_all_jobs()
+                                  : row->second.has_wait_mark && store_.may_run_again(row->second);
+        if (!may_wait)
+            effects_.push_back(store_.bound(
+                sql_.end_waits(one.first, now_ + recheck_interval, one.second.front().version)));
+        return !may_wait;
+    });
+}
+
 WakePass::Plan WakePass::plan(const Names& jobs) {
     auto waits = reader_.active_waits(jobs);
     const auto rows = reader_.jobs(jobs);
-    std::erase_if(waits, [&](const auto& one) {
-        const auto row = rows.find(one.first);
-        if (row != rows.end() && row->second.has_wait_mark) return false;
-        if (row != rows.end() || reader_.sees_all_jobs())
-            effects_.push_back(store_.bound(
-                sql_.end_waits(one.first, now_ + recheck_interval, one.second.front().version)));
-        return true;
-    });
+    end_leftover_waits(waits, rows);
     Names scopes, own_groups;
     for (const auto& [key, its] : waits) {
         for (const auto& wait : its) {
@@ -117,6 +128,13 @@ WakePass::Plan WakePass::plan(const Names& jobs) {
     };
     for (auto& [key, its] : waits) {
         auto verdict = judge(its, outcomes_, now_);
+        // Another worker may see the job, or have the description that is needed to let it fail.
+        const bool can_fail =
+            store_.described().has_dead_state() && sql_.table().has(Role::headers);
+        if (!rows.contains(key) || (verdict.kind == Verdict::Kind::failed && !can_fail)) {
+            if (verdict.kind != Verdict::Kind::waits) skip(key);
+            continue;
+        }
         const auto event = event_for(rows.at(key), verdict);
         if (event) planned[key] = {*event, std::move(its), std::move(verdict.reason)};
         if (event == lifecycle::Event::dependency_revived) own_groups.push_back(group_of(key));
@@ -136,21 +154,27 @@ std::optional<lifecycle::Event> WakePass::event_for(
     const auto if_allowed = [&](lifecycle::Event event) {
         return lifecycle::allows(job.state, event) ? std::optional(event) : std::nullopt;
     };
-    if (verdict.kind == Verdict::Kind::failed)
-        return store_.described().has_dead_state() ? if_allowed(dependency_failed) : std::nullopt;
+    if (verdict.kind == Verdict::Kind::failed) return if_allowed(dependency_failed);
     if (lifecycle::allows(job.state, dependency_revived)) return dependency_revived;
     return verdict.kind == Verdict::Kind::ready ? if_allowed(wake) : std::nullopt;
 }
 
 void WakePass::plan_expiries(const StoredJobs& rows, Plan& planned) {
-    StoredJobs overdue;
+    // Such a description would delete the job instead of marking it. The job's own worker expires it.
+    if (is_standard_table(sql_.table().catalog) && !store_.described().has_dead_state()) return;
+    StoredJobs candidates;
     for (const auto& [key, job] : rows) {
-        if (job.marker.is_overdue(now_) && lifecycle::allows(job.state, lifecycle::Event::expire))
-            overdue.emplace(key, job);
+        if (job.marker.is_overdue(now_) ? lifecycle::allows(job.state, lifecycle::Event::expire)
+                                        : job.marker.expires_at && deadlines_.contains(key))
+            candidates.emplace(key, job);
     }
-    const auto started = reader_.started(overdue);
-    for (const auto& [key, job] : overdue) {
-        if (!started.contains(key)) planned[key] = {lifecycle::Event::expire};
+    const auto started = reader_.started(candidates);
+    for (const auto& [key, job] : candidates) {
+        if (started.contains(key) || !store_.may_run_again(job)) continue;
+        if (job.marker.is_overdue(now_))
+            planned[key] = {lifecycle::Event::expire};
+        else
+            watch_deadline(store_, key, job.marker.expires_at.value(), now_, effects_);
     }
 }
 

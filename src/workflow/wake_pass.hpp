@@ -29,7 +29,7 @@ public:
     WakePass(Store& store, db::Transaction* in, Actor actor)
         : store_(store), in_(in), actor_(actor) {}
 
-    // Returns the jobs that the subjects of some wake-ups lead to.
+    // Returns the jobs that the subjects of some wake-ups lead to, those for deadlines first.
     [[nodiscard]] Names jobs_for(const std::set<std::string>& subjects);
     // Returns the statements that make the transitions of these jobs, whose rows it has locked.
     [[nodiscard]] Effects resolve(const Names& jobs);
@@ -54,6 +54,8 @@ private:
     using Plan = std::map<std::string, Planned>; // by job
 
     [[nodiscard]] Plan plan(const Names& jobs);
+    void end_leftover_waits(
+        std::map<std::string, std::vector<Wait>>& waits, const StoredJobs& rows);
     void plan_expiries(const StoredJobs& rows, Plan& planned);
     [[nodiscard]] std::optional<lifecycle::Event> event_for(
         const StoredJob& job, const Verdict& verdict) const;
@@ -70,6 +72,7 @@ private:
     const Timestamp now_ = store_.now();
     Reader reader_{store_, in_};
     Promises outcomes_;
+    std::set<std::string> deadlines_; // the jobs whose wake-up has the deadline_prefix
     std::map<std::string, bool> complete_groups_;
     std::optional<control::ClaimGuard> guard_;
     Effects effects_;

@@ -31,4 +31,11 @@ void recheck_job(
         effects);
 }
 
+// Most jobs finish long before their deadline. Looking earlier keeps their wake-ups from piling up.
+void watch_deadline(
+    Store& store, const std::string& job, Timestamp deadline, Timestamp now, Effects& effects) {
+    const auto at = std::min<Timestamp>(deadline, now + recheck_interval);
+    add_wakeup(store, at.time_since_epoch().count(), scope::of(deadline_prefix, job), effects);
+}
+
 } // namespace rowq::detail::workflow

@@ -15,11 +15,15 @@ namespace rowq::detail::workflow {
 
 // A subject with this prefix names a job whose waits and deadline are to be checked.
 inline constexpr std::string_view recheck_prefix = "check:";
+// Likewise, but the wake-up is renewed for as long as the job may still expire.
+inline constexpr std::string_view deadline_prefix = "deadline:";
 
 // These add nothing for a table whose jobs cannot wait, where nobody would consume the row.
 void wake_waiters(Store& store, const std::string& promise_scope, Effects& effects);
 // `job` is the text of an id. Without `at`, the wake-up is due at once.
 void recheck_job(
     Store& store, const std::string& job, Effects& effects, std::optional<Timestamp> at = {});
+void watch_deadline(
+    Store& store, const std::string& job, Timestamp deadline, Timestamp now, Effects& effects);
 
 } // namespace rowq::detail::workflow

@@ -70,12 +70,16 @@ public:
             table.resolver->add_dead_letter_table(dead_letter);
         const auto context = std::make_shared<const RunContext>(RunContext{
             table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
+            config.options->inbox != nullptr,
             [connections = connections_] { return connections->reserve(); }});
         const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
         if (policies != nullptr) require_deadlines(*table.store);
         return [context,
                 policies](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
+            if (marker && !marker->table.empty() &&
+                marker->table != sql::lower(context->store->described().relation()))
+                marker->expires_at.reset();
             if (policies != nullptr && !is_asked_for)
                 add_deadline_of_kind(policies->of(job), job, marker);
             return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;

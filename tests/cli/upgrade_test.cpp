@@ -23,10 +23,10 @@ ROWQ_CASES(DatabaseOfVersion010, cases_where([](const Case& c) {
            }));
 
 TEST_P(DatabaseOfVersion010, keeps_its_waiting_cancelled_and_deferred_jobs) {
-    const auto worker = start("exec " + work(R"sh(--exec 'eval "$(cat)"' 2>log)sh"));
-    ASSERT_TRUE(eventually_logs("rowq migrate"));
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "rowq migrate", run(work("--exec true")).err);
+    ASSERT_EQ(run("rowq migrate").status, 0);
+    const auto worker = start("exec " + work(R"sh(--exec 'eval "$(cat)"')sh"));
     const auto ended = run(R"sh(set -e
-        rowq migrate -q
         rowq ls --state cancelled | grep -c '^5 '
         rowq result --timeout 60s 8
         touch fixed

@@ -4,6 +4,7 @@
 #include "support/required.hpp"
 
 #include <rowq/failure.hpp>
+#include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 
@@ -630,6 +631,8 @@ TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
     session().run("UPDATE jobs SET attempt = 26 WHERE payload = 'last attempt'");
     EXPECT_EQ(follow("crashed"), row_lock() ? PushOutcome::duplicate : PushOutcome::deferred);
     EXPECT_EQ(follow("backs off"), PushOutcome::duplicate);
+    publisher->push_unique("may expire", "", {.push = {.expires = 1h}});
+    EXPECT_EQ(follow("may expire"), PushOutcome::deferred);
 }
 
 TEST_P(WorkflowsOnLeases, a_member_that_is_replaced_after_a_failed_run_leaves_its_group) {
@@ -647,12 +650,17 @@ TEST_P(WorkflowsOnLeases, a_job_does_not_inherit_the_result_of_one_that_had_its_
     work_on_graphs();
     EXPECT_EQ(value_of(push("old")), "old");
     workers.reset();
+    push("pending");
     session().run(
-        of("TRUNCATE jobs RESTART IDENTITY", "DELETE FROM sqlite_sequence", "TRUNCATE jobs"));
-    ASSERT_EQ(publisher->push("new"), Id(1));
-    expect_error(ErrorCode::not_found, "no result", [&] { return client->result(1); });
-    expect_error(ErrorCode::not_found, "no result", [&] { return push("c", {.after = {1}}); });
-    EXPECT_FALSE(admin().workflow(1));
+        of("TRUNCATE jobs RESTART IDENTITY", "DELETE FROM jobs; DELETE FROM sqlite_sequence",
+           "TRUNCATE jobs"));
+    for (const Id& id : {Id(1), Id(2)}) {
+        ASSERT_EQ(publisher->push("new"), id);
+        expect_error(ErrorCode::not_found, "no result", [&] { return client->result(id); });
+        EXPECT_FALSE(admin().workflow(id));
+    }
+    for (const Id& id : {Id(1), Id(2)})
+        expect_error(ErrorCode::not_found, "no result", [&] { return push("c", {.after = {id}}); });
 }
 
 TEST_P(WorkflowsOnLeases, a_handler_cannot_make_its_job_look_cancelled_or_expired) {
@@ -733,6 +741,27 @@ TEST_P(Expiry, spares_a_job_that_has_started_but_not_one_that_was_only_claimed) 
     work_on_graphs();
     for (const auto& result : results_of(started)) EXPECT_EQ(result.state, done);
     EXPECT_EQ(client->result(prefetched, soon).state, expired);
+}
+
+TEST_P(Expiry, applies_to_a_job_that_a_receiver_has_only_prefetched) {
+    const auto id = push("x", {.expires = 1h});
+    Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
+    workers->start();
+    ASSERT_TRUE(receiver.receive(1, 0s).empty());
+    ASSERT_TRUE(eventually_reported(Event::Kind::claimed));
+    workers.reset();
+    pass_deadlines();
+    work_on_graphs();
+    EXPECT_EQ(client->result(id, soon).state, expired);
+}
+
+TEST_P(Expiry, renews_the_wakeup_of_a_distant_deadline_only_while_it_is_needed) {
+    work_on_graphs();
+    EXPECT_EQ(value_of(push("done", {.expires = 240h})), "done");
+    push("queued", {.delay = 100h, .expires = 240h});
+    session().run("UPDATE rowq_wakeups SET due_us = 0");
+    ASSERT_TRUE(eventually([&] { return rows("rowq_wakeups WHERE due_us = 0") == 0; }));
+    EXPECT_EQ(rows("rowq_wakeups"), 1);
 }
 
 TEST_P(Expiry, of_a_kind_counts_from_the_due_time) {

@@ -133,7 +133,9 @@ public:
             .prefers_primary_key = true,
             .nulls_last = true,
             .may_filter_keys = true,
-            .recursive_skip_scan = true};
+            .recursive_skip_scan = true,
+            .unbounded_text = true,
+            .concurrent_builds = true};
     }
     Version min_server_version() const noexcept override { return {12, 0}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {

@@ -45,7 +45,11 @@ public:
     std::string_view random_integer() const noexcept override { return "abs(random() / 2)"; }
     Syntax syntax() const noexcept override { return {.bracket_names = true}; }
     IndexFeatures index_features() const noexcept override {
-        return {.partial = true, .ordered_after_null = true, .recursive_skip_scan = true};
+        return {
+            .partial = true,
+            .ordered_after_null = true,
+            .recursive_skip_scan = true,
+            .unbounded_text = true};
     }
     Version min_server_version() const noexcept override { return {3, 37}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {

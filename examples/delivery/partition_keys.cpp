@@ -28,7 +28,7 @@ int main() {
                 seen.at(delivery.partition_key().value()) += event + " ";
             })
         .workers(4)
-        .order(rowq::Ordering::key_relaxed) // order across processes, not only within this broker
+        .order(rowq::Ordering::key_relaxed)
         .drain();
 
     rowq::Publisher<std::string> publisher{broker, events};

@@ -205,7 +205,7 @@ void ShardClaims::fail_turn(const Error& error) {
     if (error.connection_lost()) return rotation_.finish_turn(false);
     const Shard shard = rotation_.next();
     const auto text =
-        fmt::format("bucket {} is set aside until its claims succeed: {}", shard, error.text());
+        fmt::format("shard {} is set aside until its claims succeed: {}", shard, error.text());
     if (std::ranges::count(rotation_.failed(), shard) == 0 && report_)
         report_(queue_.located(Error(error.code(), text, error.details())));
     last_error_ = error;

@@ -40,7 +40,7 @@ Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalo
         findings.push_back(
             {ErrorCode::schema,
              fmt::format(
-                 "the partition key \"{}\" of a table with buckets is {}", key->name, key->type),
+                 "the partition key \"{}\" of a table with shards is {}", key->name, key->type),
              "change its type to text"});
     return findings;
 }

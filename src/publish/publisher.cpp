@@ -461,7 +461,7 @@ PublisherCore::PublisherCore(
         state_->reject("the table has no queue column: omit the queue name");
     if (row_mode && table.sharded() && table.keyed())
         state_->reject(
-            "row mode cannot publish partition keys to a table with buckets: describe a payload "
+            "row mode cannot publish partition keys to a table with shards: describe a payload "
             "column, and set the key in the push options");
     if (!row_mode && !table.has(Role::payload))
         state_->reject("the table's description has no payload column to publish into");
@@ -498,7 +498,7 @@ std::vector<PushResult> PublisherCore::push_unique(
     const UniqueOptions& options) {
     if (state_->table.sharded())
         state_->reject(
-            "unique keys are not supported on a table with buckets, because no index spans them: keep "
+            "unique keys are not supported on a table with shards, because no index spans them: keep "
             "unique jobs in a table that is not distributed");
     for (const auto& key : keys) {
         if (key.empty() || key.size() > sql::max_unique_key_bytes || !is_text_id(key))

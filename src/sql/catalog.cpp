@@ -68,6 +68,8 @@ bool holds_pending_jobs(const TableSpec& table, const CatalogIndex& index) {
         if (marker == Role::failed_at && table.dead_head_blocks()) continue;
         if (table.has(marker)) implied.push_back(pending_term(table, marker));
     }
+    if (table.reads_by_key() && table.key_scope() != KeyScope::null_key)
+        implied.push_back(table.column(Role::partition_key) + " is not null");
     return holds_rows(index, joined(implied, " and "));
 }
 

@@ -208,6 +208,8 @@ std::vector<std::string> missing_indexes_ddl(
     std::vector<std::string> statements;
     if (!index_advice(dialect, indexed, catalog).empty())
         statements = required_indexes_ddl(dialect, indexed);
+    if (auto ddl = keyed_jobs_index_ddl(dialect, indexed, catalog))
+        statements.push_back(std::move(*ddl));
     if (table.has(Role::failed_at) && dialect.index_features().partial)
         statements.push_back(dead_index_ddl(dialect, table));
     if (table.has(Role::unique_key))

@@ -110,9 +110,11 @@ std::optional<KeyPlans> key_plans(
     KeySearchPlan search{
         select_front_keys(for_one_shard({dialect, table, catalog})),
         select_key_page(t, " IS NOT NULL"), select_key_page(t, " > " + Parameter::key)};
-    if (t.nullable(Role::partition_key))
+    if (t.nullable(Role::partition_key)) { // the key index may leave these jobs out
+        const TableSpec keyless = table.with_key_scope(KeyScope::null_key);
         search.null_is_due =
-            t.statement("SELECT " + key_is_due(t, t.column(Role::partition_key) + " IS NULL"));
+            t.statement("SELECT " + key_is_due(for_one_shard({dialect, keyless, catalog}), {}));
+    }
     if (by_rows)
         search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));
     return KeyPlans{

@@ -93,7 +93,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);
-    list.add("finding buckets with due jobs", due_shards);
+    list.add("finding shards with due jobs", due_shards);
     if (const auto* keys = std::get_if<AdvisoryPlan>(&claim))
         list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);

@@ -104,11 +104,11 @@ std::vector<std::string> index_advice(
 
 std::string key_index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
-    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
+    const TableSpec by_key = table.with_key_scope(KeyScope::null_key); // needs the complete index
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
-    return "no index finds the pending jobs of one partition key, so claims slow down as the table "
-           "grows" +
+    return "no index finds the pending jobs of one partition key and those without a key, so claims "
+           "slow down as the table grows" +
            std::string(
                is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "") +
            "; add: " + claim_index_ddl(dialect, by_key);
@@ -140,6 +140,19 @@ std::string claim_index_ddl(const Dialect& dialect, const TableSpec& table) {
 
 std::string in_flight_index_ddl(const Dialect& dialect, const TableSpec& table) {
     return dialect.index_ddl(table, in_flight_index(dialect, table));
+}
+
+std::optional<std::string> keyed_jobs_index_ddl(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    if (!table.keyed() || table.fifo() || table.fair() || !dialect.index_features().partial)
+        return std::nullopt;
+    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
+    if (choose_claim_index(dialect, by_key, catalog).index != nullptr) return std::nullopt;
+    auto index = claim_index(dialect, by_key);
+    index.suffix = "_keyed";
+    if (!index.predicate.empty()) index.predicate += " AND ";
+    index.predicate += dialect.quote(table.column(Role::partition_key)) + " IS NOT NULL";
+    return dialect.index_ddl(table, index);
 }
 
 std::string dead_index_ddl(const Dialect& dialect, const TableSpec& table) {

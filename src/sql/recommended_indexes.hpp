@@ -23,6 +23,11 @@ inline constexpr std::string_view advice_separator = "; add: ";
 [[nodiscard]] std::vector<std::string> required_indexes_ddl(
     const Dialect& dialect, const TableSpec& table);
 
+// DDL for a key index that leaves out the jobs without a key, and so costs them almost nothing. Empty
+// without partial indexes, or if the table has or requires another key index.
+[[nodiscard]] std::optional<std::string> keyed_jobs_index_ddl(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
+
 // DDL for the index with which rowq::Admin finds dead jobs. Other jobs never enter it, so it costs
 // workers nothing. Needs partial indexes and a failed_at column.
 [[nodiscard]] std::string dead_index_ddl(const Dialect& dialect, const TableSpec& table);

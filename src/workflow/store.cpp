@@ -92,7 +92,7 @@ const WorkflowSql& Store::statements(const Read& read_with) {
     constexpr std::string_view features = "results, dependencies and steps";
     if (described_.sharded())
         reject(fmt::format(
-            "{} are not supported on a table with buckets: keep such jobs in a table that is not "
+            "{} are not supported on a table with shards: keep such jobs in a table that is not "
             "distributed",
             features));
     sql::ControlSql control(database()->kind(), described_.name());

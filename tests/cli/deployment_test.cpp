@@ -188,6 +188,8 @@ TEST_P(WorkDeployment, a_check_finds_mistakes_and_changes_nothing) {
     };
     ends("rowq push x");
     const std::string schedule = "[[schedule]]\nname = 's'\nevery = '1s'\nkind = 'k'\n";
+    session().run("DROP INDEX rowq_jobs_keyed; ALTER TABLE rowq_jobs DROP COLUMN partition_key");
+    check("order = 'key-local'", 1, "was removed: choose key");
     check("fair = true", 1, "partition key");
     check("cwd = 'nowhere'", 1, "rowq.toml:1:1: cwd");
     check("[[subscription.kind]]\nname = 'k'\nexec = './gone -v'", 1, "gone is missing");

@@ -35,7 +35,7 @@ TEST_P(JobActions, ls_fills_its_limit_and_names_the_next_page) {
 
     expect("seq 10000 | rowq push -q --lines", 0, "");
     expect("rowq stats | grep -c '~35000'", 0, "1\n", "--exact");
-    expect(R"(rowq stats --json | grep -c '"accuracy":{"due":"estimate"}')", 0, "1\n");
+    expect(R"(rowq stats --json | grep -c '"due":"estimate"')", 0, "1\n");
     expect("rowq stats --exact | grep -c ' 35000'", 0, "1\n");
 }
 
@@ -126,13 +126,13 @@ TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
     EXPECT_EQ(run(work("--drain --workers 2 --exec cat")).out, "ba");
 }
 
-TEST_P(JobActionsEverywhere, init_says_how_to_add_the_kind_column) {
+TEST_P(JobActionsEverywhere, init_adds_the_kind_column) {
     session().run("ALTER TABLE rowq_jobs DROP COLUMN kind");
-    const auto advice = run("rowq init --claim " + strategy_option() + " | grep ^ALTER").out;
     expect("rowq push x && rowq stats >/dev/null", 0, "1\n");
     expect("rowq push x --kind mail", 2, "", "ADD COLUMN kind");
-    session().run(advice);
+    expect("rowq init -q --claim " + strategy_option(), 0, "");
     expect("rowq push x --kind mail", 0, "2\n");
+    EXPECT_EQ(session().one("SELECT kind FROM rowq_jobs WHERE id = 2"), "mail");
     session().run("ALTER TABLE rowq_jobs RENAME COLUMN kind TO job_class");
     expect("rowq adopt rowq_jobs | grep ^kind", 0, "kind = \"job_class\"\n");
 }

@@ -29,6 +29,8 @@ TEST_P(LimitCommand, changes_only_the_values_that_are_given) {
     for (const std::string options :
          {"--concurrency 0", "--rate 5", "--rate 0/s", "--rate 5/x", "--burst 2"})
         EXPECT_EQ(run("rowq limit " + options).status, 2) << options;
+    if (GetParam().server == Server::sqlite) session().run("DROP INDEX rowq_jobs_keyed");
+    session().run("ALTER TABLE rowq_jobs DROP COLUMN partition_key");
     EXPECT_NE(
         run("rowq limit --per-partition-key --concurrency 1").err.find("needs a partition key"),
         std::string::npos);

@@ -65,6 +65,7 @@ TEST_P(TableColumns, binary_ids_are_uuid_text_in_every_command) {
             " payload json, attempt integer, done " +
             time_type(),
         "id = { column = 'id', format = 'binary_uuid' }\nqueue = 'topic'\npayload = 'payload'\n"
+        "order = 'none'\n"
         "partition_key = 'entity'\nattempt = 'attempt'\nheader_columns = ['topic', 'entity']\n"
         "processed_at = { column = 'done', format = 'whole_seconds' }");
     EXPECT_EQ(

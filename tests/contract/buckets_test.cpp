@@ -163,16 +163,17 @@ protected:
     }
     // A direct session with the data node of `shard`, whose open transaction has locked that shard.
     [[nodiscard]] std::unique_ptr<Session> lock_shard(int shard) {
-        const auto shard =
+        const auto placement =
             session()
                 .rows(
                     "SELECT nodename, nodeport, shardid FROM pg_dist_shard_placement"
                     " WHERE shardid = get_shard_id_for_distribution_column('jobs', " +
                     std::to_string(shard) + ")")
                 .at(0);
-        auto holder =
-            connect_to_postgres(database().url() + "&host=" + shard[0] + "&port=" + shard[1]);
-        holder->run("BEGIN; SET citus.enable_manual_changes_to_shards = on; LOCK jobs_" + shard[2]);
+        auto holder = connect_to_postgres(
+            database().url() + "&host=" + placement[0] + "&port=" + placement[1]);
+        holder->run(
+            "BEGIN; SET citus.enable_manual_changes_to_shards = on; LOCK jobs_" + placement[2]);
         return holder;
     }
     // Ends the data nodes' side of the open transactions that have used this test's table.
@@ -600,7 +601,7 @@ TEST_P(ShardsOnCitus, claims_and_settlements_are_one_task) {
     inputs.shard = 8;
     inputs.ids = inputs.tokens = "{}";
     const std::set<std::string_view> on_all_shards{
-        "polling for due jobs", "finding unfinished jobs", "finding buckets with due jobs"};
+        "polling for due jobs", "finding unfinished jobs", "finding shards with due jobs"};
     for (const auto& [name, statement] : detail::sql::list_statements(queue.plan)) {
         if (on_all_shards.contains(name)) continue;
         const detail::db::Query explain("EXPLAIN " + statement->text());

@@ -17,6 +17,7 @@ protected:
         create_standard_table(owner);
         session().run(
             std::string("DROP INDEX rowq_jobs_unique_key") + (mysql() ? " ON rowq_jobs" : ""));
+        if (!mysql()) session().run("DROP INDEX rowq_jobs_keyed");
         for (const std::string column : {"unique_key", "unique_slot", "partition_key"})
             session().run("ALTER TABLE rowq_jobs DROP COLUMN " + column);
         if (has_key) session().run("ALTER TABLE rowq_jobs ADD partition_key varchar(255)");

@@ -29,19 +29,17 @@ class Upgrade:
         self.addCleanup(process.kill)
         return process
 
-    def test_old_and_new_workers_share_a_queue(self):
-        payloads = sorted(map(str, range(1000)))
-        self.old("push", "--lines", "-", input="\n".join(payloads))
-        self.old("pause")
-        self.rowq("owner", "migrate")
-        workers = [self.start(program, *WORK) for program in (PREVIOUS, support.ROWQ)]
+    def test_old_and_new_workers_refuse_each_other(self):
+        old = self.start(PREVIOUS, "work", "--exec", "cat")
         deadline = time.monotonic() + support.TIMEOUT
-        while len({worker["version"] for worker in self.rowq_json("owner", "workers")}) < 2:
+        while not self.rowq_json("owner", "workers"):
             self.assertLess(time.monotonic(), deadline)
-        self.rowq("owner", "resume")
-        old, new = (worker.communicate(timeout=support.TIMEOUT)[0].split() for worker in workers)
-        self.assertTrue(old and new)
-        self.assertEqual(sorted(old + new), payloads)
+        self.rowq("owner", "migrate")
+        self.assertIn("cannot share the table", self.rowq("owner", *WORK, check=False).stderr)
+        self.assertIn("upgrade rowq", self.old(*WORK, check=False).stderr)
+        old.terminate()
+        old.wait(support.TIMEOUT)
+        self.rowq("owner", *WORK)
 
     def test_jobs_unique_keys_limits_and_schedules_carry_over(self):
         window = "--unique", "daily", "--unique-window", "1h"

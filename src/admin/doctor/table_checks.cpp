@@ -67,7 +67,7 @@ bool data_nodes_answer(Examination& exam) {
             {"unreachable",
              Severity::error,
              fmt::format(
-                 "the data node {} does not answer, so the jobs in its {} buckets wait", node.name,
+                 "the data node {} does not answer, so the jobs in its {} shards wait", node.name,
                  node.shards.size()),
              {{"node", node.name}, {"error", reason_of(*failure)}},
              "start the data node, or switch to its standby"});

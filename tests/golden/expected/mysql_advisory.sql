@@ -590,7 +590,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -599,14 +599,12 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
-    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -617,7 +615,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> seen
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -626,16 +624,14 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
-    NOT IN (?4...), true)) END;
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM
+    `jobs` WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -645,14 +641,12 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    COALESCE(`id` NOT IN (?7...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?8) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?4 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND COALESCE(`id`
-    NOT IN (?7...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS rowq_due
+    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
+    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) FOR UPDATE SKIP
+    LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -663,7 +657,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit -> seen
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -673,17 +667,16 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    COALESCE(`id` NOT IN (?7...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?8) THEN ?8 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1
-    OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` =
-    ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    COALESCE(`id` NOT IN (?7...), true)) END;
+    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN ?7 ELSE
+    EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2
+    OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id`
+    NOT IN (?6...), true)) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -692,14 +685,12 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
-    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -732,10 +723,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
-    NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;

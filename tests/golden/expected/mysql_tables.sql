@@ -3,16 +3,20 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
     kind varchar(255),
+    partition_key varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
     locked_until datetime(6),
+    unique_key varbinary(255),
+    unique_slot bigint,
     failed_at datetime(6),
     errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
+    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`),
+    UNIQUE INDEX `rowq_jobs_unique_key` (`unique_slot`, `unique_key`, `queue`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- init, row_lock
@@ -20,15 +24,19 @@ CREATE TABLE IF NOT EXISTS `app`.`jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
     kind varchar(255),
+    partition_key varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
+    unique_key varbinary(255),
+    unique_slot bigint,
     failed_at datetime(6),
     errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
+    INDEX `jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`),
+    UNIQUE INDEX `jobs_unique_key` (`unique_slot`, `unique_key`, `queue`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- init, advisory
@@ -36,15 +44,19 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
     kind varchar(255),
+    partition_key varchar(255),
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
+    unique_key varbinary(255),
+    unique_slot bigint,
     failed_at datetime(6),
     errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
+    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`),
+    UNIQUE INDEX `rowq_jobs_unique_key` (`unique_slot`, `unique_key`, `queue`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- the columns of jobs

@@ -892,48 +892,65 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
-    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
-    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS
-    text[]))), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4)
-    AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
+    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
+    COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
+    $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until"
+    <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR
+    NO KEY UPDATE SKIP LOCKED;
+
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
     "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
-    rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
-    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
-    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN
-    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
-    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED)
-    AS rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND COALESCE("attempt", 1) + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
-    "locked_until" = $8 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS
-    c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
+    THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
+    <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
+    LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6,
+    "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
+    ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR
+    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $8 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN "attempt" ELSE CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4,
+    "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER
+    BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -992,6 +1009,20 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
+
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT *
+    FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
+    <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;

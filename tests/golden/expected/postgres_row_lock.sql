@@ -580,22 +580,26 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
     "retry_after", CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    unnest(CAST($2 AS text[]))), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
-    CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($2 AS text[]))), true) AND
-    "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id"
-    LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    "retry_after", CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", "priority",
+    "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" =
+    $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -623,6 +627,19 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
+
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
+    $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
+    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;

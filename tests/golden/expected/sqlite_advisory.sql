@@ -317,35 +317,31 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
-    "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?6;
+    "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
-    "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
-    true) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
-    COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
-    ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    value FROM json_each(?5)), true) AND "retry_after" <= ?8 AND (?6 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
-    LIMIT ?7;
+    "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))
+    ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
+    'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs"
+    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND (?5
+    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, due time, partition key, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", 'accounts-'
     || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
-    JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true));
+    JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

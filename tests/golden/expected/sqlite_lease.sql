@@ -570,28 +570,25 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
-    WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)),
-    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7;
+    WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
-    ?3 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM
-    json_each(?5)), true) AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?7)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    ?3 AND "queue" = ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
     "retry_after", CAST("account" AS text), "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1
-    AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    value FROM json_each(?5)), true) AND "retry_after" <= ?9 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?7)),
-    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
+    AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY

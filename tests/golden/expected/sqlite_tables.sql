@@ -3,10 +3,13 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
     kind TEXT,
+    partition_key TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
     locked_until TEXT,
+    unique_key text,
+    unique_slot bigint,
     failed_at TEXT,
     errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
@@ -22,14 +25,21 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "p
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
 
+-- init, lease
+CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique_slot",
+    "unique_key", "queue") WHERE "unique_slot" IS NOT NULL;
+
 -- init, row_lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
     kind TEXT,
+    partition_key TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
+    unique_key text,
+    unique_slot bigint,
     failed_at TEXT,
     errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
@@ -44,14 +54,21 @@ CREATE INDEX IF NOT EXISTS "app"."jobs_claim_pending" ON "jobs" ("queue", "prior
 -- init, row_lock
 CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "failed_at" IS NOT NULL;
 
+-- init, row_lock
+CREATE UNIQUE INDEX IF NOT EXISTS "app"."jobs_unique_key" ON "jobs" ("unique_slot", "unique_key",
+    "queue") WHERE "unique_slot" IS NOT NULL;
+
 -- init, advisory
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
     kind TEXT,
+    partition_key TEXT,
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
+    unique_key text,
+    unique_slot bigint,
     failed_at TEXT,
     errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
@@ -66,6 +83,10 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "p
 -- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
+
+-- init, advisory
+CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique_slot",
+    "unique_key", "queue") WHERE "unique_slot" IS NOT NULL;
 
 -- the columns of jobs
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)

@@ -23,6 +23,10 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "p
     "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- init, lease
+CREATE INDEX IF NOT EXISTS "rowq_jobs_keyed" ON "rowq_jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
+
+-- init, lease
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
 
@@ -54,6 +58,10 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "app"."jobs" ("queue", "prior
     "id") WHERE "failed_at" IS NULL;
 
 -- init, row_lock
+CREATE INDEX IF NOT EXISTS "jobs_keyed" ON "app"."jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
+
+-- init, row_lock
 CREATE INDEX IF NOT EXISTS "jobs_dead" ON "app"."jobs" ("queue", "id") WHERE "failed_at" IS NOT NULL;
 
 -- init, row_lock
@@ -82,6 +90,10 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
 -- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
     "retry_after", "id") WHERE "failed_at" IS NULL;
+
+-- init, advisory
+CREATE INDEX IF NOT EXISTS "rowq_jobs_keyed" ON "rowq_jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
 
 -- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT

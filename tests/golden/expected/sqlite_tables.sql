@@ -22,6 +22,10 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "p
     "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- init, lease
+CREATE INDEX IF NOT EXISTS "rowq_jobs_keyed" ON "rowq_jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
+
+-- init, lease
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
 
@@ -52,6 +56,10 @@ CREATE INDEX IF NOT EXISTS "app"."jobs_claim_pending" ON "jobs" ("queue", "prior
     "id") WHERE "failed_at" IS NULL;
 
 -- init, row_lock
+CREATE INDEX IF NOT EXISTS "app"."jobs_keyed" ON "jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
+
+-- init, row_lock
 CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "failed_at" IS NOT NULL;
 
 -- init, row_lock
@@ -79,6 +87,10 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
 -- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
     "retry_after", "id") WHERE "failed_at" IS NULL;
+
+-- init, advisory
+CREATE INDEX IF NOT EXISTS "rowq_jobs_keyed" ON "rowq_jobs" ("queue", "partition_key", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL AND "partition_key" IS NOT NULL;
 
 -- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT

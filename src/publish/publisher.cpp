@@ -440,7 +440,7 @@ std::vector<PushResult> PublisherCore::push_unique(
     const UniqueOptions& options) {
     if (state_->table.sharded())
         state_->reject(
-            "unique keys are not supported on a table with buckets, because no index spans them: keep "
+            "unique keys are not supported on a table with shards, because no index spans them: keep "
             "unique jobs in a table that is not distributed");
     for (const auto& key : keys) {
         if (key.empty() || key.size() > sql::max_unique_key_bytes || !is_text_id(key))

@@ -25,7 +25,7 @@ void check_destination(const TableSpec& table, std::string_view queue, bool row_
     check_queue_name(table, queue);
     if (row_mode && table.sharded() && table.keyed())
         reject_push(
-            "row mode cannot publish partition keys to a table with buckets: describe a payload "
+            "row mode cannot publish partition keys to a table with shards: describe a payload "
             "column, and set the key in the push options");
     if (!row_mode && !table.has(Role::payload))
         reject_push("the table's description has no payload column to publish into");

@@ -11,8 +11,7 @@ namespace rowq::cli {
 // Takes the settings that the command line leaves open from the configuration file, if there is one.
 void complete_from_config(GlobalOptions& globals);
 
-// The environment variables that no child process may inherit: the dashboard's token, and the signing
-// secrets that the configuration file names.
+// See Config::secret_variables().
 [[nodiscard]] std::vector<std::string> secret_variables(const GlobalOptions& globals);
 
 [[nodiscard]] BrokerOptions broker_options(const GlobalOptions& globals);

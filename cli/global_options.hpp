@@ -19,8 +19,7 @@ struct GlobalOptions {
     bool db_given = false; // by --db or ROWQ_DB
     bool table_given = false;
     std::string config;
-    std::vector<std::string> on_connect;
-    std::optional<std::string> password_command;
+    OptionValues connection;                // overrides the configuration file
     LogFormat log_format = LogFormat::text; // of `rowq work`
     bool json = false;
     bool quiet = false;

@@ -1,5 +1,6 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
 #include "commands/commands.hpp"
+#include "option_flags.hpp"
 #include "pid1.hpp"
 
 #include <rowq/error.hpp>
@@ -133,15 +134,7 @@ int run(int argc, char** argv) {
     app.add_flag("--json", globals.json, "Print one JSON object per line on standard output");
     app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
-    app.add_option(
-           "--on-connect", globals.on_connect,
-           "One SQL statement to run on every new connection. Repeat the option for more")
-        ->allow_extra_args(false)
-        ->group("Connections");
-    app.add_option(
-           "--password-command", globals.password_command,
-           "A shell command that prints the password. Runs for every new connection")
-        ->group("Connections");
+    rowq::cli::add_option_flags(app, {rowq::Option::Scope::connection}, globals.connection);
     add_commands(app, globals);
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;

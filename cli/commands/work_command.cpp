@@ -59,11 +59,11 @@ JobStatus run_one_job(
 // The configuration file, if there is one, with the overrides of the command line.
 Config process_settings(const GlobalOptions& globals, const WorkCommand& command) {
     Config config = globals.config.empty() ? Config() : load_config(globals);
-    if (command.grace) config.grace = command.grace;
     // The file's port belongs to the process that serves the file's subscriptions.
     const bool runs_beside_it =
         command.has_handler() || command.id || (command.relays && !config.subscriptions.empty());
-    if (command.listen || runs_beside_it) config.listen = command.listen;
+    if (runs_beside_it) config.listen.reset();
+    config.set(command.declared);
     if (command.id) { // running one job changes nothing else
         config.limits.clear();
         config.schedules.clear();
@@ -212,8 +212,10 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
 } // namespace
 
 int run_work(GlobalOptions globals, const WorkCommand& command) try {
-    if (command.log_format)
-        globals.log_format = *command.log_format;
+    Config flags; // the file may be invalid, and its error must have this format
+    flags.set(command.declared);
+    if (flags.log_format)
+        globals.log_format = *flags.log_format;
     else if (!globals.config.empty())
         globals.log_format = load_config(globals).log_format.value_or(LogFormat::text);
     complete_from_config(globals);

@@ -22,11 +22,8 @@ struct WorkCommand {
     bool nowait = false;
     bool drain = false;
     bool check = false;
-    bool dry_run = false; // implies `check`
-    // These override the configuration file.
-    std::optional<std::chrono::milliseconds> grace;
-    std::optional<LogFormat> log_format;
-    std::optional<std::string> listen;
+    bool dry_run = false;  // implies `check`
+    OptionValues declared; // those of the process override the configuration file
 
     [[nodiscard]] bool has_handler() const {
         return options.handler.exec || options.handler.post || options.handler.to;

@@ -6,6 +6,7 @@
 #include <rowq/broker.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/limit.hpp>
+#include <rowq/options.hpp>
 #include <rowq/schedule.hpp>
 
 #include <chrono>
@@ -28,7 +29,7 @@ using BackoffRange = std::pair<std::chrono::milliseconds, std::chrono::milliseco
 /// @par Thread safety
 /// Safe to read from any thread.
 struct ROWQ_API Config {
-    /// What the CLI does with a job. The library itself runs no commands and sends no requests.
+    /// What the CLI does with a job. The library itself ignores these keys.
     struct Handler {
         std::optional<std::string> exec = {};           ///< a command for `sh -c`; excludes `post`
         std::map<std::string, std::string> env = {};    ///< variables that the command also gets
@@ -48,19 +49,23 @@ struct ROWQ_API Config {
     };
 
     /// The options that a kind inherits from its subscription, unless it sets them itself.
-    struct JobOptions {
+    struct ROWQ_API JobOptions {
         Handler handler = {};                     ///< for `rowq work`
         std::optional<int> max_attempts = {};     ///< may be unlimited_attempts
         std::optional<BackoffRange> backoff = {}; ///< see rowq::Subscription::backoff()
         std::optional<std::chrono::milliseconds> timeout =
             {};                    ///< see rowq::Subscription::timeout()
         std::string location = {}; ///< "FILE:LINE:COLUMN" of the entry, for error messages
+
+        /// Like Config::set(), for the options of Option::Scope::kind.
+        void set(const OptionValues& values);
     };
 
     /// A `[[subscription.kind]]`.
     struct ROWQ_API Kind : JobOptions {
         std::string name = {};                 ///< empty: the jobs that have no kind
         std::vector<std::string> aliases = {}; ///< see rowq::Kind::alias()
+        OptionValues own_options = {}; ///< those that the entry sets instead of inheriting them
 
         /// Sets the aliases and the options that the file gives, and returns `target`.
         rowq::Kind apply_to(rowq::Kind target) const;
@@ -88,6 +93,9 @@ struct ROWQ_API Config {
         std::optional<Ordering> order = {};                          ///< overrides the table's
         std::optional<std::map<std::string, int>> fair = {}; ///< weights by partition key, if on
         std::optional<CustomSql> sql = {};                   ///< `[subscription.sql]`
+
+        /// Like Config::set(), for the options of a subscription. Leaves `kinds` as they are.
+        void set(const OptionValues& values);
 
         /// Returns the entry with this name or alias, with its other names as the aliases. For any
         /// other name, returns a kind with the subscription's options.
@@ -127,7 +135,7 @@ struct ROWQ_API Config {
     std::optional<std::chrono::milliseconds> connect_timeout = {};   ///< see BrokerOptions
     std::optional<std::chrono::milliseconds> statement_timeout = {}; ///< see BrokerOptions
     std::vector<std::string> on_connect = {};         ///< SQL statements for each new connection
-    std::optional<std::string> password_command = {}; ///< only the CLI runs it
+    std::optional<std::string> password_command = {}; ///< prints the password; for `sh -c`
     std::optional<LogFormat> log_format = {};         ///< see log_observer()
     std::optional<std::string> listen = {}; ///< "HOST:PORT" for the metrics of `rowq work`
     /// The minimum time between the counts of jobs for those metrics. Empty: off.
@@ -141,13 +149,21 @@ struct ROWQ_API Config {
     std::vector<DeclaredLimit> limits = {};       ///< in the order of the file
     std::vector<DeclaredSchedule> schedules = {}; ///< in the order of the file
 
+    /// Overrides the options of the process; see declared_options(). Skips those of subscriptions.
+    /// @throws Error `invalid_config` for an unknown name or an invalid value.
+    void set(const OptionValues& values);
+
+    /// Returns the environment variables that no child process may inherit: the dashboard's token,
+    /// and each `secret_env`.
+    [[nodiscard]] std::vector<std::string> secret_variables() const;
+
     /// Returns the connection URL that the CLI would use: the environment variable `ROWQ_DB`, or
     /// else the variable that `db_env` names, or else `db`, or else "sqlite:rowq.db".
     /// @throws Error `invalid_config` if the variable of `db_env` is needed but unset or empty.
     [[nodiscard]] std::string url() const;
 
     /// Returns `options` with the broker options that the file gives. `log_format` applies only if
-    /// `options` has no observer.
+    /// `options` has no observer, and `password_command` only if it has no password callback.
     [[nodiscard]] BrokerOptions broker_options(BrokerOptions options = {}) const;
 
     /// Returns the subscription to a queue. The reference is valid as long as this object.

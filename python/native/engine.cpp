@@ -28,14 +28,9 @@ std::vector<LogBuffer::Line> LogBuffer::take() {
     return std::exchange(lines_, {});
 }
 
-Config config_or_default(const std::string& file) {
-    return file.empty() ? Config() : read_config(file);
-}
-
-Engine::Engine(
-    std::string url, const std::string& table, const std::string& config, bool is_temporary)
+Engine::Engine(std::string url, const std::string& table, Config config, bool is_temporary)
     : url_(std::move(url)),
-      config_(config_or_default(config)),
+      config_(std::move(config)),
       shape_{.name = table, .partition_key = true, .unique_keys = true} {
     const auto options = broker_options();
     if (is_temporary) {
@@ -48,13 +43,8 @@ Engine::Engine(
 }
 
 bool Engine::open(bool may_create) {
-    if (!config_.file.empty()) {
-        const auto& tables = config_.tables;
-        if (!tables.contains(shape_.name))
-            throw Error(
-                ErrorCode::invalid_config, config_.file + " does not describe " + shape_.name +
-                                               ": pass the name of one of its tables as `table`");
-        table_ = tables.at(shape_.name);
+    if (config_.tables.contains(shape_.name)) {
+        table_ = config_.tables.at(shape_.name);
     } else {
         auto found = open_standard_table(*broker_, shape_.name);
         // The registration comes last, so without it another process may be halfway through.

@@ -39,14 +39,11 @@ struct Push {
     UniqueOptions unique;
 };
 
-// `file` may be empty.
-[[nodiscard]] Config config_or_default(const std::string& file);
-
 // The connections of one process to one job table. Thread safe once open() has returned.
 class Engine : public std::enable_shared_from_this<Engine> {
 public:
     // Does not connect. `is_temporary`: creates a TestDatabase on the server instead.
-    Engine(std::string url, const std::string& table, const std::string& config, bool is_temporary);
+    Engine(std::string url, const std::string& table, Config config, bool is_temporary);
 
     // Learns the table's description from the configuration, or else from the database. Until then it
     // is that of a new table. Returns false if there is no table.

@@ -18,6 +18,8 @@
 #include <nanobind/stl/vector.h>
 #include <sqlite3.h>
 
+#include <future>
+
 namespace nb = nanobind;
 
 namespace rowq::python { namespace {
@@ -189,23 +191,24 @@ Schedule read_schedule(nb::handle dict) {
     return to;
 }
 
-WorkerSettings read_settings(
-    const nb::dict& options, const nb::list& tasks, const nb::list& schedules) {
-    WorkerSettings to{};
-    const Fields read(options);
-    read("queues", to.queues)("workers", to.workers)("drain", to.drain)("fair", to.fair);
-    read("lease", to.lease)("poll_interval", to.poll_interval)("grace", to.grace);
-    read("stuck_after", to.stuck_after)("max_jobs", to.max_jobs)("max_memory", to.max_memory);
-    read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
-    for (const auto item : tasks) {
-        const Fields task(item);
-        auto kind = to.kinds.add(task.find<std::string>("kind").value());
-        if (const auto attempts = task.find<int>("max_attempts")) kind.max_attempts(*attempts);
-        if (const auto limit = task.find<Milliseconds>("timeout"))
-            kind.timeout(*limit, to.stuck_after);
-        if (const auto first = task.find<Milliseconds>("first_delay"))
-            kind.backoff(*first, task.find<Milliseconds>("max_delay").value());
+OptionValues read_options(nb::handle dict) {
+    OptionValues values;
+    for (const auto [name, given] : nb::cast<nb::dict>(dict)) {
+        auto& value = values[nb::cast<std::string>(name)];
+        if (!nb::try_cast(given, value, false)) value = {}; // its option says what it expects
     }
+    return values;
+}
+
+WorkerSettings read_settings(
+    const WorkerPlan& plan, const nb::dict& options, const nb::dict& tasks,
+    const nb::list& schedules) {
+    WorkerSettings to{plan};
+    const Fields read(options);
+    read("drain", to.drain)("stuck_after", to.stuck_after);
+    read("max_jobs", to.max_jobs)("max_memory", to.max_memory);
+    read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
+    for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
     for (const auto item : schedules) to.schedules.push_back(read_schedule(item));
     return to;
 }
@@ -350,9 +353,51 @@ nb::object show(const Engine& engine, const Id& id) {
 }
 
 // clang-format off
+void define_options(nb::module_& module) {
+    nb::enum_<Option::Type>(module, "OptionType")
+        .value("FLAG", Option::Type::flag)
+        .value("COUNT", Option::Type::count)
+        .value("DURATION", Option::Type::duration)
+        .value("DURATION_RANGE", Option::Type::duration_range)
+        .value("TEXT", Option::Type::text)
+        .value("TEXTS", Option::Type::texts)
+        .value("CHOICE", Option::Type::choice)
+        .value("WEIGHTS", Option::Type::weights);
+    module.def("declared_options", [] {
+        nb::list all;
+        for (const auto& one : declared_options())
+            all.append(nb::make_tuple(one.name, nb::make_tuple(
+                one.type, one.words, one.help + ". Default: " + one.default_text,
+                one.scope == Option::Scope::service)));
+        return all;
+    });
+    module.def("check_options", [](const nb::dict& options) {
+        const auto values = read_options(options);
+        Config().set(values);
+        Config::Subscription().set(values);
+    });
+    nb::class_<Config>(module, "Config")
+        .def(nb::new_([](Text file, const nb::dict& options) {
+            auto config = file.empty() ? Config() : read_config(file);
+            config.set(read_options(options));
+            return config;
+        }))
+        .def("url", &Config::url)
+        .def_prop_ro("table", [](Config& self) { return self.defaults.table; })
+        .def("plan", [](Config& self, Text table, const nb::dict& own, const nb::dict& options) {
+            const auto queues = Fields(own).find<std::vector<std::string>>("queues").value();
+            return WorkerPlan(self, table, queues, read_options(options));
+        });
+    nb::class_<WorkerPlan>(module, "WorkerPlan")
+        .def_ro("workers", &WorkerPlan::workers)
+        .def_prop_ro("grace", [](WorkerPlan& self) { return Microseconds(self.grace).count(); })
+        .def_prop_ro("listen", [](WorkerPlan& self) { return self.config.listen; })
+        .def_prop_ro("logs_json", [](WorkerPlan& self) { return self.config.log_format == LogFormat::json; });
+}
+
 void define_engine(nb::module_& module) {
     nb::class_<Engine>(module, "Engine")
-        .def(nb::new_(&make_for_process<Engine, Text, Text, Text, bool>))
+        .def(nb::new_(&make_for_process<Engine, Text, Text, const Config&, bool>))
         .def("open", &Engine::open, Waits())
         .def("creation_sql", &Engine::creation_sql)
         .def_prop_ro("url", &Engine::url)
@@ -404,10 +449,10 @@ void define_worker(nb::module_& module) {
         .value("STANDALONE", Worker::Mode::standalone)
         .value("SUPERVISED", Worker::Mode::supervised);
     nb::class_<Worker>(module, "Worker")
-        .def(nb::new_([](Engine& engine, const nb::dict& options, const nb::list& tasks,
-                         const nb::list& schedules) {
+        .def(nb::new_([](Engine& engine, const WorkerPlan& plan, const nb::dict& options,
+                         const nb::dict& tasks, const nb::list& schedules) {
             return make_for_process<Worker>(
-                engine.shared_from_this(), read_settings(options, tasks, schedules));
+                engine.shared_from_this(), read_settings(plan, options, tasks, schedules));
         }))
         .def("take", [](Worker& self) { // passing the GIL on would cost more than a short task
             auto job = self.take(false);
@@ -444,11 +489,26 @@ const char* interruption_of(Job& job) {
     return cause;
 }
 
+// A Receiver has no workers of its own that sync_settle could hold up, so the task's thread waits.
+void ack_job(Job& job, Text result) {
+    constexpr std::chrono::seconds max_wait{30};
+    std::future<void> settled;
+    job.worker->with_delivery(job, [&](Delivery& delivery) {
+        delivery.set_result(result);
+        if (!job.source.sync_settle) return delivery.settle_async(ack());
+        const auto promise = std::make_shared<std::promise<void>>();
+        settled = promise->get_future();
+        delivery.settle_async(ack(), [promise](const Error*) { promise->set_value(); });
+    });
+    if (settled.valid()) waiting([&] { settled.wait_for(max_wait); });
+}
+
 void define_job(nb::module_& module) {
     nb::class_<Job>(module, "Job")
         .def_ro("id", &Job::id)
         .def_ro("attempt", &Job::attempt)
         .def_ro("kind", &Job::kind)
+        .def_prop_ro("task", [](Job& self) { return self.source.tasks.at(self.kind); })
         .def_ro("keeps_result", &Job::keeps_result)
         .def_prop_ro("queue", [](Job& self) { return to_str(self.queue); })
         .def_prop_ro("headers", [](Job& self) { return to_str(self.headers); })
@@ -469,12 +529,7 @@ void define_job(nb::module_& module) {
         .def("set_progress", [](Job& self, double fraction, Text message) {
             self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });
         })
-        .def("ack", [](Job& self, Text result) {
-            self.worker->with_delivery(self, [&](Delivery& it) {
-                it.set_result(result);
-                it.settle_async(ack());
-            });
-        })
+        .def("ack", &ack_job)
         .def("snooze", [](Job& self, std::int64_t delay) {
             self.worker->with_delivery(self, [&](Delivery& it) {
                 it.settle_async(snooze(Microseconds(delay)));
@@ -530,12 +585,12 @@ NB_MODULE(_native, module) {
     nb::register_exception_translator(&raise_in_python, factory.release().ptr());
     module.attr("version") = std::string(rowq::version());
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
-    module.def("default_url", [](Text config) { return config_or_default(config).url(); });
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
     module.def("load_mariadb_plugin", &load_mariadb_plugin);
     module.def("check_schedule", [](const nb::dict& schedule) {
         static_cast<void>(rowq::next_runs(read_schedule(schedule), rowq::Clock().now(), 1));
     });
+    define_options(module);
     define_engine(module);
     define_worker(module);
     define_job(module);

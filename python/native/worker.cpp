@@ -53,27 +53,45 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     if (!broker_)
         broker_ = std::make_shared<Broker>(
             engine_->url(), engine_->broker_options().grace(settlement_time));
-    constexpr std::size_t max_prefetched = 1'000;
-    for (const auto& queue : settings_.queues) {
-        auto& options = receivers_.emplace_back(*broker_, table, queue, settings_.kinds).options();
-        options.lease(settings_.lease)
-            .poll_interval(settings_.poll_interval)
-            .drain(settings_.drain);
-        options.max_in_flight(
-            settings_.workers + (table.claim() == ClaimStrategy::lease ? max_prefetched : 0));
-        if (settings_.fair) options.fair();
-    }
+    const auto& config = settings_.plan.config;
+    for (const auto& entry : settings_.plan.subscriptions) subscribe(entry);
+    for (const auto& entry : config.limits) engine_->admin().declare_limit(entry.limit);
+    for (const auto& entry : config.schedules) broker_->schedule(table, entry.schedule);
     for (const auto& schedule : settings_.schedules) broker_->schedule(table, schedule);
     if (settings_.exports_metrics) exporter_.emplace(engine_->metrics, *broker_);
-    if (exporter_ && settings_.exports_backlog)
+    if (exporter_ && settings_.exports_backlog && config.backlog_refresh)
         exporter_->watch(
             backlog_reader_.emplace(
                 engine_->url(), engine_->broker_options()
                                     .observer(engine_->log)
                                     .connect_timeout(5s)
                                     .statement_timeout(5s)),
-            table);
+            table, {.refresh = *config.backlog_refresh});
     engine_->test_broker() ? engine_->test_broker()->start() : broker_->start();
+}
+
+void Worker::subscribe(Config::Subscription entry) {
+    TextReceiver::Kinds kinds;
+    std::map<std::string, std::string> tasks;
+    for (const auto& task : settings_.tasks) tasks.emplace(task.first, task.first);
+    for (const auto& task : settings_.tasks) {
+        auto kind = kind_of_task(entry, task.first, task.second);
+        for (const auto& alias : std::exchange(kind.aliases, {})) {
+            if (tasks.emplace(alias, task.first).second) kind.aliases.push_back(alias);
+        }
+        auto added = kind.apply_to(kinds.add(task.first));
+        if (kind.timeout) added.timeout(*kind.timeout, settings_.stuck_after);
+    }
+    // Python's threads run the jobs, so the subscription needs no workers for that.
+    const auto workers = std::exchange(entry.workers, {}).value();
+    const auto& table = engine_->table();
+    constexpr std::size_t max_prefetched = 1'000;
+    TextReceiver receiver(*broker_, table, entry.queue, kinds);
+    receiver.options().max_in_flight(
+        workers + (table.claim() == ClaimStrategy::lease ? max_prefetched : 0));
+    entry.apply_to(receiver.options()).drain(settings_.drain);
+    sources_.push_back(
+        {std::move(receiver), std::move(tasks), entry.sync_settle.value_or(false), workers});
 }
 
 std::unique_lock<std::mutex> Worker::locked() {
@@ -83,17 +101,20 @@ std::unique_lock<std::mutex> Worker::locked() {
 }
 
 std::size_t Worker::free_slots() const noexcept {
-    const auto free = ending_ ? 0 : settings_.workers - running_.size();
+    const auto free = ending_ ? 0 : settings_.plan.workers - running_.size();
     return settings_.max_jobs > 0 ? std::min(free, settings_.max_jobs - received_) : free;
 }
 
 // The queues take turns.
 void Worker::receive() {
-    for (std::size_t i = 0; i < receivers_.size() && free_slots() > 0; ++i) {
+    for (std::size_t i = 0; i < sources_.size() && free_slots() > 0; ++i) {
+        auto& source = sources_[turn_++ % sources_.size()];
+        if (source.free_workers == 0) continue;
         for (auto& [payload, delivery] :
-             receivers_[turn_++ % receivers_.size()].receive(free_slots(), 0ms)) {
+             source.receiver.receive(std::min(free_slots(), source.free_workers), 0ms)) {
+            --source.free_workers;
             const auto& job = untaken_.emplace_back(new Job{
-                shared_from_this(), delivery.id(), delivery.attempt(), delivery.kind(),
+                shared_from_this(), source, delivery.id(), delivery.attempt(), delivery.kind(),
                 delivery.queue(), delivery.headers(), std::move(payload), delivery.partition_key(),
                 delivery.keeps_result(), std::move(delivery)});
             job->place = running_.insert(running_.end(), job);
@@ -105,13 +126,17 @@ void Worker::receive() {
 
 void Worker::poll_receivers(std::unique_lock<std::mutex>& lock) {
     std::vector<pollfd> open;
-    for (const auto& receiver : receivers_) {
-        if (!receiver.closed()) open.push_back({receiver.descriptor(), POLLIN, 0});
+    int timeout_ms = 100;
+    for (const auto& source : sources_) {
+        if (source.free_workers == 0)
+            timeout_ms = 5; // the end of one of its coroutines does not interrupt the poll
+        else if (!source.receiver.closed())
+            open.push_back({source.receiver.descriptor(), POLLIN, 0});
     }
     if (open.empty() && running_.empty()) return end("", {});
     is_polling_ = true;
     lock.unlock();
-    poll(open.data(), open.size(), 100);
+    poll(open.data(), open.size(), timeout_ms);
     lock.lock();
     is_polling_ = false;
 }
@@ -148,6 +173,7 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     use(job.delivery);
     if (job.delivery) return true;
     if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
+    ++job.source.free_workers;
     running_.erase(job.place);
     return true;
 }
@@ -165,12 +191,12 @@ void Worker::end(std::string reason, std::optional<Milliseconds> grace) {
 }
 
 void Worker::set_suspended(bool suspended) {
-    for (auto& receiver : receivers_) suspended ? receiver.suspend() : receiver.resume();
+    for (auto& source : sources_) suspended ? source.receiver.suspend() : source.receiver.resume();
 }
 
 void Worker::request_stop() {
     const auto lock = locked();
-    end("", settings_.grace);
+    end("", settings_.plan.grace);
 }
 
 // A second signal ends the grace period, and so does the death of the supervisor.
@@ -182,7 +208,7 @@ void Worker::read_signals(int& control) {
     if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) control = -1;
     if (control >= 0 && number != SIGINT && number != SIGTERM) return;
     const auto lock = locked();
-    end("", ++signals_ > 1 || control < 0 ? 0ms : settings_.grace);
+    end("", ++signals_ > 1 || control < 0 ? 0ms : settings_.plan.grace);
 }
 
 void Worker::check_timeouts() {
@@ -194,7 +220,7 @@ void Worker::check_timeouts() {
         // If the first holds the GIL, the others are late through no fault of their own.
         if (stopping_ && !reason_.empty() && !python_is_blocked_) continue;
         job->blame = "the task did not stop, so its process was ended";
-        end("job " + to_string(job->id) + " has ignored its timeout", settings_.grace);
+        end("job " + to_string(job->id) + " has ignored its timeout", settings_.plan.grace);
     }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "engine.hpp"
+#include "worker_plan.hpp"
 
 #include <rowq/failure.hpp>
 
@@ -20,14 +21,13 @@ using TextReceiver = Receiver<std::string>;
 
 // rowq.WorkerOptions documents most of these.
 struct WorkerSettings {
-    std::vector<std::string> queues;
-    TextReceiver::Kinds kinds;
-    std::vector<Schedule> schedules;
-    std::size_t workers;
-    Milliseconds lease, poll_interval, grace, stuck_after;
-    bool drain, fair;
-    std::size_t max_jobs, max_memory; // 0: no limit
-    bool exports_metrics, exports_backlog;
+    WorkerPlan plan;
+    std::map<std::string, OptionValues> tasks = {}; // by kind
+    std::vector<Schedule> schedules = {};
+    Milliseconds stuck_after = {};
+    bool drain = false;
+    std::size_t max_jobs = 0, max_memory = 0; // 0: no limit
+    bool exports_metrics = false, exports_backlog = false;
 };
 
 // Thread safe. Holds its mutex only briefly, so callers may keep the GIL unless a call says it waits.
@@ -40,9 +40,18 @@ public:
         supervised, // the worker, which leads a process group, and reports to its supervisor
     };
 
+    // One of the worker's queues.
+    struct Source {
+        TextReceiver receiver;
+        const std::map<std::string, std::string> tasks; // their kinds, by kind or alias
+        const bool sync_settle;
+        std::size_t free_workers; // guarded by the worker's mutex
+    };
+
     // A job from its start to its settlement. Only the worker's mutex guards `delivery` and the rest.
     struct Job {
         const std::shared_ptr<Worker> worker;
+        Source& source;
         const Id id;
         const int attempt;
         const std::string kind, queue, headers, payload;
@@ -89,6 +98,7 @@ public:
 private:
     [[nodiscard]] std::unique_lock<std::mutex> locked();
     [[nodiscard]] std::size_t free_slots() const noexcept;
+    void subscribe(Config::Subscription entry);
     void receive();
     void poll_receivers(std::unique_lock<std::mutex>& lock);
     void end(std::string reason, std::optional<Milliseconds> grace);
@@ -105,7 +115,7 @@ private:
     std::shared_ptr<Broker> broker_;
     std::optional<Broker> backlog_reader_;
     std::optional<MetricsExporter> exporter_;
-    std::deque<TextReceiver> receivers_;
+    std::deque<Source> sources_;
 
     std::mutex mutex_; // guards what follows
     std::condition_variable changed_;

@@ -23,7 +23,6 @@ from typing import (
     Literal,
     ParamSpec,
     TypeAlias,
-    TypedDict,
     TypeVar,
     Unpack,
     overload,
@@ -33,6 +32,8 @@ from urllib.parse import quote
 from . import _native, _sessions
 from ._errors import ConfigError, SchemaError
 from ._jobs import Group, Job, id_of
+from ._option_types import ConnectionOptions, KindOptions
+from ._options import declared, reject_unknown
 from ._tasks import NewJob, Task, connection_of, prepared
 from ._values import Duration, Id, checked_name, encode, microseconds
 from ._waiting import in_thread
@@ -48,20 +49,18 @@ Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
 Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
 
 MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
+NO_CONFIG = _native.Config("", {})
 logger = logging.getLogger("rowq")
 _apps: weakref.WeakSet[App] = weakref.WeakSet()
 
 
-class TaskOptions(TypedDict, total=False):
+class TaskOptions(KindOptions, total=False):
     kind: str
     aliases: Sequence[str]
     queue: str
     priority: int
     keep_result: bool | Duration
-    max_attempts: int
-    backoff: tuple[Duration, Duration]
     retry_on: Exceptions
-    timeout: Duration
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +70,7 @@ class Handler:
     task: Task[..., Any]
     is_async: bool
     retry_on: Exceptions
-    policy: dict[str, int]
+    policy: dict[str, Any]
 
 
 class App:
@@ -80,9 +79,11 @@ class App:
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
       Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
     - `table`: a table that `rowq init` would create, or one that `config` describes.
-      It needs `queue` and `kind` columns.
-    - `config`: a TOML file of the `rowq` command. Only its database, tables, `on_connect`,
-      `pool_size` and connection timeouts apply. Raises `ConfigError` if it is invalid.
+      It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
+    - `config`: a [configuration file](workers.md#the-configuration-file). Raises `ConfigError` if
+      it is invalid.
+    - `options`: the [options of connections](../interfaces/options.md#connections), such as
+      `pool_size`. They override the file.
     - `create_tables`: whether to create a missing table, with the control tables.
 
     Whatever uses the database may raise `ConnectError`, `SchemaError` or `DatabaseError`.
@@ -93,15 +94,17 @@ class App:
         self,
         db: str | None = None,
         *,
-        table: str = "rowq_jobs",
+        table: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
+        **options: Unpack[ConnectionOptions],
     ) -> None:
-        if not isinstance(db, str | None) or db == "" or not isinstance(table, str):
+        if not isinstance(db, str | None) or db == "" or not isinstance(table, str | None):
             raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
-        self._config = os.path.abspath(config) if config else ""
-        self._db = _normalized(db or _native.default_url(self._config))
-        self._table = table
+        reject_unknown("an app", options, ConnectionOptions)
+        self._config = _native.Config(os.path.abspath(config) if config else "", declared(options))
+        self._db = _normalized(db or self._config.url())
+        self._table = self._config.table if table is None else table
         self._create_tables = create_tables
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
@@ -120,17 +123,14 @@ class App:
         - `kind`: its name in the database. Default: "module.function".
         - `aliases`: former kinds, whose jobs it also runs.
         - `queue`, `priority`, `keep_result`: the defaults of these `PushOptions`.
-        - `max_attempts`: attempts until a job is dead. Default: 25, which takes 4 to 9 days.
-        - `backoff`: the first and the longest delay, which doubles. Default: 1 s and 1 day.
         - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
           the job dead. Default: all.
-        - `timeout`: the limit for one attempt. Default: none.
+        - the [options of kinds](../interfaces/options.md#kinds), such as `max_attempts`, `backoff`
+          and `timeout`.
 
         Raises `ConfigError` for an invalid option, or a kind that another function has.
         """
-        if unknown := options.keys() - TaskOptions.__annotations__:
-            known = ", ".join(TaskOptions.__annotations__)
-            raise ConfigError(f"a task has no option {min(unknown)}; choose from {known}")
+        reject_unknown("a task", options, TaskOptions)
         if function is None:
             return functools.partial(self.task, **options)
         if not inspect.isroutine(function) or _is_generator(function):
@@ -249,8 +249,8 @@ class App:
         return None
 
     def _queues(self) -> set[str]:
-        declared = [one.task._native for one in self._handlers.values()]
-        return {one["queue"] for one in (*declared, *self._schedules.values())}
+        tasks = [one.task._native for one in self._handlers.values()]
+        return {one["queue"] for one in (*tasks, *self._schedules.values())}
 
     def _open(self, engine: _native.Engine) -> None:
         if not engine.open(self._create_tables):
@@ -356,19 +356,7 @@ def _default_kind(function: Callable[..., object]) -> str:
 
 
 def _handler_for(task: Task[..., Any], options: TaskOptions) -> Handler:
-    policy = {}
-    if (attempts := options.get("max_attempts")) is not None:
-        if not isinstance(attempts, int) or not 1 <= attempts < 2**31:
-            raise ConfigError(f"max_attempts must be from 1 to 2**31 - 1, not {attempts!r}")
-        policy["max_attempts"] = attempts
-    if (timeout := options.get("timeout")) is not None:
-        policy["timeout"] = microseconds(timeout, "timeout")
-    if (backoff := options.get("backoff")) is not None:
-        if not isinstance(backoff, (tuple, list)) or len(backoff) != 2:
-            raise ConfigError("backoff must be the first and the longest delay, such as (1, 3600)")
-        policy["first_delay"], policy["max_delay"] = (
-            microseconds(one, "backoff") for one in backoff
-        )
+    policy = declared(options)
     retry_on = options.get("retry_on", BaseException)
     try:
         isinstance(None, retry_on)
@@ -386,7 +374,7 @@ def _normalized(url: str) -> str:
 
 
 def new_engine(
-    url: str, table: str, is_temporary: bool = False, config: str = ""
+    url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
 ) -> _native.Engine:
     if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
         raise ConfigError(

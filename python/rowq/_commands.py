@@ -13,14 +13,17 @@ import signal
 import socket
 import sys
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, NoReturn
 
 from . import _native
 from ._app import MARIADB_PLUGINS, App, logger
 from ._errors import ConfigError, Error
+from ._native import OptionType
+from ._options import OPTIONS, Option
 from ._supervisor import STARTING, STOP_SIGNALS, Status, Supervisor, listening
-from ._worker import Worker, WorkerOptions
+from ._worker import Worker, WorkerOptions, plan_for
 
 
 def cli() -> NoReturn:
@@ -67,6 +70,29 @@ def _count(text: str) -> int:
     return int(text)
 
 
+def _syntax(option: Option) -> dict[str, Any]:
+    """Returns the arguments of `add_argument` that depend on an option's type."""
+
+    def value(name: str, parse: Callable[[str], object]) -> dict[str, Any]:
+        return {"metavar": name, "type": lambda text: text if text in option.words else parse(text)}
+
+    match option.type:
+        case OptionType.FLAG | OptionType.WEIGHTS:
+            return {"action": "store_const", "const": True}
+        case OptionType.COUNT:
+            return value("N", _count)
+        case OptionType.DURATION:
+            return value("TIME", _duration)
+        case OptionType.DURATION_RANGE:
+            return value("MIN..MAX", lambda text: [_duration(one) for one in text.split("..")])
+        case OptionType.CHOICE:
+            return {"choices": option.words}
+        case OptionType.TEXTS:
+            return {"action": "append", "metavar": "TEXT"}
+        case OptionType.TEXT:
+            return {"metavar": "TEXT"}
+
+
 def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
     def add(flag: str, parse: Any, value: str, text: str, **more: Any) -> None:
         parser.add_argument(flag, type=parse, metavar=value, help=text, **more)
@@ -81,21 +107,18 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         dest="queues",
         action="append",
     )
-    add("--workers", _count, "N", "Tasks that run at once in each process. Default: %(default)s")
     add("--processes", _count, "N", "Default: 1. 0 runs the tasks without a supervisor", default=1)
     add("--max-jobs", _count, "N", "Replace a process after this many jobs", default=0)
     add("--max-memory", _size, "SIZE", "Replace a process that uses more, such as 500M", default=0)
     add("--stuck-after", _duration, "TIME", "Replace it this long after a task's timeout" + seconds)
-    add("--grace", _duration, "TIME", "How long tasks may continue after a signal" + seconds)
-    add("--lease", _duration, "TIME", "Time until a crashed process's jobs run again" + seconds)
-    add("--poll-interval", _duration, "TIME", "Poll interval of an idle queue" + seconds)
-    add("--listen", str, "HOST:PORT", "Serve /metrics, /healthz and /readyz")
-    parser.add_argument("--fair", action="store_true", help="Let the partition keys take turns")
     parser.add_argument(
         "--drain",
         action="store_true",
         help="Exit when no job is due, running, scheduled or retrying",
     )
+    for name, option in OPTIONS.items():
+        if option.is_for_service or hasattr(WorkerOptions, name):
+            parser.add_argument("--" + name.replace("_", "-"), help=option.help, **_syntax(option))
 
 
 def load_app(path: str) -> App:
@@ -116,25 +139,28 @@ def load_app(path: str) -> App:
 
 def run(loader: str, name: str, arguments: dict[str, Any]) -> int:
     """Runs the app that the function `loader` returns for `name`, and returns the exit status."""
-    plan = {
+    plan: dict[str, Any] = {
         "loader": loader,
         "name": name,
         "options": {one.name: arguments[one.name] for one in dataclasses.fields(WorkerOptions)},
         "process": {
             "max_jobs": arguments["max_jobs"],
             "max_memory": arguments["max_memory"],
-            "exports_metrics": bool(arguments["listen"]),
+            **{name: arguments[name] for name, one in OPTIONS.items() if one.is_for_service},
         },
     }
     with _exiting_on_errors():
-        app = _load(plan)  # also for a supervisor, which logs as the app has configured it
+        app, settings = _load(plan)  # a supervisor also logs as the app has configured it
+        plan["process"]["exports_metrics"] = bool(settings.listen)
         if arguments["processes"] == 0:
-            return _run_standalone(app, plan, arguments["listen"])
+            return _run_standalone(app, plan, settings.listen)
         start = f"import sys; sys.path[:] = {list(map(str, sys.path))}; "
         start += f"import {__name__}; {__name__}.run_supervised()"
         command = [sys.executable, "-u", "-X", "faulthandler", "-c", start, json.dumps(plan)]
-        supervisor = Supervisor(command, arguments["processes"], arguments)
-        with listening(arguments["listen"], supervisor.status):
+        supervisor = Supervisor(
+            command, arguments["processes"], settings.workers, settings.grace / 1e6
+        )
+        with listening(settings.listen, supervisor.status):
             return supervisor.run()
 
 
@@ -147,14 +173,26 @@ def _exiting_on_errors() -> Iterator[None]:
         sys.exit(2 if isinstance(error, ConfigError) else 1)
 
 
-def _load(plan: dict[str, Any]) -> App:
+class _JsonLog(logging.Formatter):
+    def format(self, record: logging.LogRecord) -> str:
+        time = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
+        line = {
+            "time": time.replace("+00:00", "Z"),
+            "level": record.levelname.lower(),
+            "message": super().format(record),
+        }
+        return json.dumps(line | getattr(record, "rowq", {}))
+
+
+def _load(plan: dict[str, Any]) -> tuple[App, _native.WorkerPlan]:
     app: App = pkgutil.resolve_name(plan["loader"])(plan["name"])
+    settings = plan_for(app, plan["options"] | plan["process"])
     if not logger.hasHandlers():
-        logging.basicConfig(
-            level=logging.INFO,
-            format="%(asctime)s [%(process)d] %(levelname)s %(name)s: %(message)s",
-        )
-    return app
+        text = logging.Formatter("%(asctime)s [%(process)d] %(levelname)s %(name)s: %(message)s")
+        handler = logging.StreamHandler()
+        handler.setFormatter(_JsonLog() if settings.logs_json else text)
+        logging.basicConfig(level=logging.INFO, handlers=[handler])
+    return app, settings
 
 
 def _handle_stop_signals(handler: Callable[[], object]) -> None:
@@ -198,7 +236,7 @@ def run_supervised() -> None:
     plan, slot, control = json.loads(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
     os.set_inheritable(control, False)
     with _exiting_on_errors():
-        runner = Worker(_load(plan), WorkerOptions(**plan["options"]))
+        runner = Worker(_load(plan)[0], WorkerOptions(**plan["options"]))
         signalled: list[bool] = []
         _handle_stop_signals(lambda: signalled.append(True))  # systemd signals every process
         runner._start(

@@ -23,13 +23,36 @@ version: str
 
 def soft_heap_limit(limit: int, /) -> int: ...
 def load_mariadb_plugin(folder: str, name: str, /) -> None: ...
-def default_url(config: str, /) -> str: ...
+def declared_options() -> list[tuple[str, tuple[OptionType, list[str], str, bool]]]: ...
+def check_options(options: _Fields, /) -> None: ...
 def sqlite_file(url: str, /) -> str: ...
 def check_schedule(schedule: _Fields, /) -> None: ...
 
+class OptionType(enum.Enum):
+    FLAG = 0
+    COUNT = 1
+    DURATION = 2
+    DURATION_RANGE = 3
+    TEXT = 4
+    TEXTS = 5
+    CHOICE = 6
+    WEIGHTS = 7
+
+class Config:
+    table: str
+    def __init__(self, file: str, options: _Fields, /) -> None: ...
+    def url(self) -> str: ...
+    def plan(self, table: str, own: _Fields, options: _Fields, /) -> WorkerPlan: ...
+
+class WorkerPlan:
+    workers: int
+    grace: int
+    listen: str | None
+    logs_json: bool
+
 class Engine:
     url: str
-    def __init__(self, url: str, table: str, config: str, is_temporary: bool, /) -> None: ...
+    def __init__(self, url: str, table: str, config: Config, is_temporary: bool, /) -> None: ...
     def open(self, may_create: bool, /) -> bool: ...
     def creation_sql(self) -> list[str]: ...
     def take_log(self) -> list[tuple[int, str, str]]: ...
@@ -56,7 +79,13 @@ class Worker:
     grace_is_over: bool
     is_exiting: bool
     def __init__(
-        self, engine: Engine, options: _Fields, kinds: list[_Fields], schedules: list[_Fields], /
+        self,
+        engine: Engine,
+        plan: WorkerPlan,
+        options: _Fields,
+        tasks: dict[str, _Fields],
+        schedules: list[_Fields],
+        /,
     ) -> None: ...
     def take(self) -> Job | None: ...
     def watch(self, mode: Mode, control: int, /) -> None: ...
@@ -70,6 +99,7 @@ class Job:
     id: Id
     attempt: int
     kind: str
+    task: str  # the kind of its task; `kind` may be an alias from the configuration file
     keeps_result: bool
     queue: str
     headers: str

@@ -125,10 +125,10 @@ class _Slot:
 
 
 class Supervisor:
-    def __init__(self, command: list[str], processes: int, options: dict[str, Any]) -> None:
+    def __init__(self, command: list[str], processes: int, workers: int, grace: float) -> None:
         self._command = command
-        self._grace: float = options["grace"]
-        self._workers: int = options["workers"]
+        self._grace = grace
+        self._workers = workers
         self._slots = [_Slot() for _ in range(processes)]
         self._deadline: float | None = None  # set once it is stopping
         self._has_run = False

@@ -19,7 +19,7 @@ from types import CoroutineType
 from typing import Any, Self
 
 from . import _native
-from ._app import App, Handler, forward_log, logger
+from ._app import NO_CONFIG, App, Handler, forward_log, logger
 from ._delivery import Delivery, current, encode_final
 from ._errors import (
     ArgumentError,
@@ -32,6 +32,8 @@ from ._errors import (
     Snooze,
     Suspended,
 )
+from ._option_types import DeclaredWorkerOptions
+from ._options import declared
 from ._values import Duration, microseconds
 from ._waiting import in_thread
 
@@ -40,27 +42,27 @@ _TICK = 0.05  # seconds between checks for log lines, and for coroutines to canc
 
 
 @dataclass(frozen=True, kw_only=True)
-class WorkerOptions:
+class WorkerOptions(DeclaredWorkerOptions):
     """The options of a `Worker`, which `rowq-worker` has as flags.
 
     - `queues`: they take turns. Default: those that the app's tasks and schedules name.
-    - `workers`: how many tasks run at once.
-    - `fair`: the partition keys take turns.
     - `drain`: ends the worker when no job is due, running, scheduled or retrying.
-    - `grace`: how long tasks may continue when the worker stops.
-    - `lease`: the time until the jobs of a crashed process run again. At least 1 s.
-    - `poll_interval`: the longest pause between two looks at an idle queue.
     - `stuck_after`: how long a task may continue after its timeout.
+
+    The others are [rowq's common options](../interfaces/options.md). None stands for the value of
+    the app's configuration file, or else for the default. All queues share the `workers`.
     """
 
     queues: Sequence[str] = ()
-    workers: int = 8
-    fair: bool = False
     drain: bool = False
-    grace: Duration = 30
-    lease: Duration = 30
-    poll_interval: Duration = 1
     stuck_after: Duration = 10
+
+
+def plan_for(app: App, options: dict[str, Any]) -> _native.WorkerPlan:
+    """Combines a worker's options with the app's file, which a `TestQueue` does not use."""
+    config = NO_CONFIG if app._test_queue else app._config
+    queues = options["queues"] or sorted(app._queues())
+    return config.plan(app._table, {"queues": queues}, declared(options))
 
 
 class _TrackingExecutor(ThreadPoolExecutor):
@@ -114,7 +116,7 @@ class Worker:
         """
         if self._process == os.getpid():
             self._native.request_stop()
-            self.wait(microseconds(self._options.grace, "grace") / 1e6 + 1)
+            self.wait(self._plan.grace / 1e6 + 1)
 
     def __enter__(self) -> Self:
         self.start()
@@ -132,23 +134,21 @@ class Worker:
         await in_thread(self.stop)
 
     def _start(self, mode: _native.Mode, control: int, process_options: dict[str, Any]) -> None:
-        app, options = self._app, dataclasses.asdict(self._options)
+        app, options = self._app, dataclasses.asdict(self._options) | process_options
         if self._process:
             raise ConfigError("this worker has been started before: create another")
         if not app._handlers:
             raise ConfigError("the app has no tasks: import the modules that declare them")
-        if not isinstance(options["workers"], int) or not 1 <= options["workers"] <= 10_000:
-            raise ConfigError("workers must be between 1 and 10,000")
-        for name in ("grace", "lease", "poll_interval", "stuck_after"):
-            options[name] = microseconds(options[name], name)
-        options["queues"] = options["queues"] or sorted(app._queues())
+        self._plan = plan_for(app, options)
+        self._workers = self._plan.workers
+        options["stuck_after"] = microseconds(options["stuck_after"], "stuck_after")
         self._engine = app._engine()
         if self._engine.url.startswith("sqlite::memory:"):
             raise ConfigError("a worker cannot share an in-memory database: use a file")
-        kinds = [{"kind": kind, **one.policy} for kind, one in app._handlers.items()]
+        tasks = {kind: one.policy for kind, one in app._handlers.items()}
         schedules = [] if app._test_queue else list(app._schedules.values())
         try:
-            self._native = _native.Worker(self._engine, options | process_options, kinds, schedules)
+            self._native = _native.Worker(self._engine, self._plan, options, tasks, schedules)
         finally:
             forward_log(self._engine)
         self._process = os.getpid()
@@ -198,10 +198,10 @@ class Worker:
     def _serve(self) -> None:
         take, handlers = self._native.take, self._app._handlers
         while (job := take()) is not None:
-            handler = handlers[job.kind]
+            handler = handlers[job.task]
             if handler.is_async:
                 self._pass_to_loop(job, handler)
-            elif self._threads >= self._options.workers:
+            elif self._threads >= self._workers:
                 contextvars.Context().run(self._run, job, handler)
             else:
                 self._keep_a_thread_free()
@@ -212,7 +212,7 @@ class Worker:
     def _keep_a_thread_free(self) -> None:
         with self._lock, contextlib.suppress(RuntimeError):  # the system has no more threads
             self._busy_threads += 1
-            if self._busy_threads == self._threads < self._options.workers:
+            if self._busy_threads == self._threads < self._workers:
                 _spawn(self._serve)
                 self._threads += 1
 
@@ -242,7 +242,7 @@ class Worker:
         with self._lock:
             if self._loop is None:
                 loop = asyncio.new_event_loop()
-                loop.set_default_executor(_TrackingExecutor(max(32, self._options.workers)))
+                loop.set_default_executor(_TrackingExecutor(max(32, self._workers)))
                 self._own_loop, self._loop = _spawn(_run_loop, loop), loop
             return self._loop
 

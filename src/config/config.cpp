@@ -1,5 +1,6 @@
 // Applies a configuration, and parses the values that it shares with the command line.
 #include "base/value_conversions.hpp"
+#include "config/options.hpp"
 
 #include <rowq/config.hpp>
 
@@ -14,13 +15,6 @@ namespace rowq {
 
 namespace {
 
-template <class Target>
-void apply_job_options(const Config::JobOptions& options, Target& target) {
-    if (options.max_attempts) target.max_attempts(*options.max_attempts);
-    if (options.backoff) target.backoff(options.backoff->first, options.backoff->second);
-    if (options.timeout) target.timeout(*options.timeout);
-}
-
 std::string environment_value(const std::string& name) {
     const char* value = std::getenv(name.c_str());
     return value != nullptr ? value : "";
@@ -34,7 +28,7 @@ std::string environment_value(const std::string& name) {
 
 Kind Config::Kind::apply_to(rowq::Kind target) const {
     for (const auto& alias : aliases) target.alias(alias);
-    apply_job_options(*this, target);
+    detail::config::apply_declared(*this, detail::Access::options(target));
     return target;
 }
 
@@ -49,20 +43,8 @@ Config::Kind Config::Subscription::kind(std::string_view name) const {
 }
 
 Subscription Config::Subscription::apply_to(rowq::Subscription target) const {
-    apply_job_options(*this, target);
-    if (workers) target.workers(*workers);
+    detail::config::apply_declared(*this, target);
     if (worker_pool) target.workers(*worker_pool, {share.priority, share.weight, workers});
-    if (max_in_flight) target.max_in_flight(*max_in_flight);
-    if (batch) target.batch(*batch);
-    if (batch && batch_wait) target.batch_wait(*batch_wait);
-    if (sync_settle) target.sync_settle(*sync_settle);
-    if (lease) target.lease(*lease);
-    if (poll_interval) target.poll_interval(*poll_interval);
-    if (!dead_letter.empty()) target.dead_letter(dead_letter);
-    if (keep_done) target.keep_done(*keep_done);
-    if (keep_dead) target.keep_dead(*keep_dead);
-    if (order) target.order(*order);
-    if (fair) target.fair(*fair);
     if (sql) target.sql(*sql);
     return target;
 }
@@ -78,17 +60,22 @@ std::string Config::url() const {
             file, *db_env));
 }
 
+std::vector<std::string> Config::secret_variables() const {
+    std::vector<std::string> names{"ROWQ_UI_TOKEN"};
+    const auto add = [&](const JobOptions& options) {
+        if (const auto& name = options.handler.secret_env) names.push_back(*name);
+    };
+    add(defaults);
+    std::ranges::for_each(relays, add);
+    for (const auto& one : subscriptions) {
+        add(one);
+        std::ranges::for_each(one.kinds, add);
+    }
+    return names;
+}
+
 BrokerOptions Config::broker_options(BrokerOptions options) const {
-    if (grace) options.grace(*grace);
-    if (pool_size) options.pool_size(*pool_size);
-    if (connect_timeout) options.connect_timeout(*connect_timeout);
-    if (statement_timeout) options.statement_timeout(*statement_timeout);
-    if (log_format && !detail::Access::config(options).observer)
-        options.observer(log_observer(*log_format));
-    if (!on_connect.empty())
-        options.on_connect([statements = on_connect](NewConnection& connection) {
-            for (const auto& statement : statements) connection.run(statement);
-        });
+    detail::config::apply_declared(*this, options);
     return options;
 }
 

@@ -28,6 +28,27 @@ constexpr RenamedKey renamed_keys[]{
     {"per_key", "per_partition_key", ""},
     {"tz", "time_zone", ""}};
 
+OptionValue option_value(const toml::node& node) {
+    if (const auto* truth = node.as_boolean()) return truth->get();
+    if (const auto* whole = node.as_integer()) return whole->get();
+    if (const auto* word = node.as_string()) return word->get();
+    if (const auto* list = node.as_array()) {
+        std::vector<std::string> texts;
+        for (const auto& element : *list) {
+            if (!element.is_string()) return {};
+            texts.push_back(element.as_string()->get());
+        }
+        return texts;
+    }
+    if (!node.is_table()) return {};
+    std::map<std::string, std::int64_t> numbers;
+    for (const auto& [key, element] : *node.as_table()) {
+        if (!element.is_integer()) return {};
+        numbers.emplace(key.str(), element.as_integer()->get());
+    }
+    return numbers;
+}
+
 } // namespace
 
 std::string location(const std::string& file, const toml::source_region& where) {
@@ -87,6 +108,21 @@ std::vector<std::string> Entry::keys() const {
     return all;
 }
 
+OptionValues Entry::options(std::initializer_list<Option::Scope> scopes) {
+    OptionValues values;
+    for (const auto& option : declared_options()) {
+        const auto* node =
+            std::ranges::count(scopes, option.scope) > 0 ? find(option.name) : nullptr;
+        if (node == nullptr) continue;
+        try {
+            option.check(option.name, values[option.name] = option_value(*node));
+        } catch (const Error& error) {
+            reject(option.name, error.what());
+        }
+    }
+    return values;
+}
+
 template <class T>
 std::optional<T> Entry::get(std::string_view key, const char* expected) {
     const auto* node = find(key);
@@ -116,12 +152,9 @@ std::optional<int> Entry::number(std::string_view key, int min, int max) {
 std::optional<std::vector<std::string>> Entry::texts(std::string_view key) {
     const auto* node = find(key);
     if (node == nullptr) return std::nullopt;
-    const auto* list = node->as_array();
-    if (list == nullptr || (!list->empty() && !list->is_homogeneous<std::string>()))
-        reject(key, fmt::format("{} must be an array of strings", key));
-    std::vector<std::string> all;
-    for (const auto& element : *list) all.push_back(element.as_string()->get());
-    return all;
+    const auto value = option_value(*node);
+    if (const auto* all = std::get_if<std::vector<std::string>>(&value)) return *all;
+    reject(key, fmt::format("{} must be an array of strings", key));
 }
 
 std::map<std::string, std::string> Entry::named_texts(std::string_view key) {

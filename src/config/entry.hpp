@@ -32,8 +32,6 @@ public:
 
     [[nodiscard]] std::string location() const { return config::location(file_, source_); }
     [[nodiscard]] bool has(std::string_view key) const { return table_.contains(key); }
-    [[nodiscard]] bool is_text(std::string_view key) const { return table_[key].is_string(); }
-    [[nodiscard]] bool is_section(std::string_view key) const { return table_[key].is_table(); }
 
     // Makes finish() fail unless the condition holds. It reports a misspelled key first, because
     // that explains a missing one.
@@ -52,6 +50,8 @@ public:
     [[nodiscard]] std::optional<StatusValue> status_value(std::string_view key);
     [[nodiscard]] std::optional<PendingValues> pending_values(std::string_view key);
     [[nodiscard]] std::vector<std::string> keys() const;
+    // Reads and checks the declared options of these scopes.
+    [[nodiscard]] OptionValues options(std::initializer_list<Option::Scope> scopes);
 
     template <class T>
     [[nodiscard]] std::optional<T> parsed(std::string_view key, T (*parse)(std::string_view)) {

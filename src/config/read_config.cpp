@@ -1,5 +1,6 @@
 // The keys of the configuration file, and the rules between them that need no database.
 #include "config/entry.hpp"
+#include "config/options.hpp"
 #include "cron/definition.hpp"
 #include "table/description.hpp"
 
@@ -11,9 +12,6 @@
 #include <sstream>
 
 namespace rowq::detail::config { namespace {
-
-constexpr int max_workers = 10'000;
-constexpr int max_count = 1'000'000;
 
 // A key that is absent keeps the inherited value.
 template <class Target, class T>
@@ -129,24 +127,6 @@ CustomSql read_custom_sql(Entry& entry, CustomSql custom) {
     return custom;
 }
 
-std::optional<int> read_max_attempts(Entry& entry) {
-    if (!entry.is_text("max_attempts")) return entry.number("max_attempts", 1, max_count);
-    if (entry.text("max_attempts") == "unlimited") return unlimited_attempts;
-    entry.reject("max_attempts", "max_attempts must be a whole number or \"unlimited\"");
-}
-
-void read_fairness(Entry& entry, std::optional<std::map<std::string, int>>& fair) {
-    if (entry.is_section("fair")) {
-        entry.section("fair", [&weights = fair.emplace()](Entry& given) {
-            for (const auto& key : given.keys())
-                update(weights[key], given.number(key, 1, max_key_weight));
-        });
-    } else if (const auto on = entry.flag("fair")) {
-        fair.reset();
-        if (*on) fair.emplace();
-    }
-}
-
 // An inherited key is ignored where it does not apply, but an entry's own key is a mistake there.
 void check_handler_keys(Entry& entry, bool posts) {
     for (const char* key : {"retry_statuses", "headers", "ca_file", "secret_file", "secret_env"})
@@ -212,22 +192,8 @@ private:
         if (config_.db_env && config_.db_env->find_first_of(":=$ ") != std::string::npos)
             root.reject(
                 "db_env", "db_env must be the name of a variable, such as \"DATABASE_URL\"");
-        config_.grace = root.duration("grace");
-        config_.pool_size = read_size(root, "pool_size", max_count);
-        config_.connect_timeout = root.duration("connect_timeout");
-        config_.statement_timeout = root.duration("statement_timeout");
-        update(config_.on_connect, root.texts("on_connect"));
-        config_.password_command = root.text("password_command");
-        if (const auto format = root.text("log_format")) {
-            if (format != "text" && format != "json")
-                root.reject("log_format", "log_format must be text or json");
-            config_.log_format = format == "json" ? LogFormat::json : LogFormat::text;
-        }
-        config_.listen = root.text("listen");
-        if (root.text("backlog_refresh") == "off")
-            config_.backlog_refresh.reset();
-        else
-            update(config_.backlog_refresh, root.duration("backlog_refresh"));
+        config_.set(root.options(
+            {Option::Scope::connection, Option::Scope::worker, Option::Scope::service}));
     }
 
     void read_table(Entry& entry) {
@@ -338,19 +304,14 @@ private:
     void read_job_options(Entry& entry, Config::JobOptions& options) const {
         options.location = entry.location();
         if (!options.handler.to) read_handler(entry, options.handler);
-        update(options.max_attempts, read_max_attempts(entry));
-        update(options.backoff, entry.parsed("backoff", parse_backoff));
-        update(options.timeout, entry.duration("timeout"));
-        entry.require(
-            options.timeout != std::chrono::milliseconds(0),
-            "a timeout of 0 would fail every job: leave it out, or make it positive");
+        options.set(entry.options({Option::Scope::kind}));
     }
 
     // The keys that [defaults], [[subscription]] and [[relay]] have in common.
     void read_options(Entry& entry, Config::Subscription& options) const {
         read_job_options(entry, options);
         update(options.row_json, entry.flag("row_json"));
-        update(options.workers, read_size(entry, "workers", max_workers));
+        options.set(entry.options({Option::Scope::subscription, Option::Scope::batch}));
         if (const auto name = entry.text("worker_pool")) {
             if (!pools_.contains(*name))
                 entry.reject(
@@ -360,17 +321,6 @@ private:
         }
         update(options.share.priority, entry.number("priority", -max_count, max_count));
         update(options.share.weight, entry.number("weight", 1, max_count));
-        update(options.max_in_flight, read_size(entry, "max_in_flight", max_count));
-        update(options.batch, read_size(entry, "batch", max_count));
-        update(options.batch_wait, entry.duration("batch_wait"));
-        update(options.sync_settle, entry.flag("sync_settle"));
-        update(options.lease, entry.duration("lease"));
-        update(options.poll_interval, entry.duration("poll_interval"));
-        update(options.dead_letter, entry.text("dead_letter"));
-        update(options.keep_done, entry.duration("keep_done"));
-        update(options.keep_dead, entry.duration("keep_dead"));
-        update(options.order, entry.choice("order", Ordering::queue_relaxed));
-        read_fairness(entry, options.fair);
         entry.section("sql", [&](Entry& custom) {
             options.sql = read_custom_sql(custom, options.sql.value_or(CustomSql()));
         });
@@ -384,6 +334,7 @@ private:
             entry.require(entry.has("name"), "a kind needs a name");
             update(kind.aliases, entry.texts("aliases"));
             read_job_options(entry, kind);
+            kind.own_options = entry.options({Option::Scope::kind});
             check_handler_keys(entry, kind.handler.post.has_value());
             const auto add_name = [&](const std::string& name) {
                 entry.require(

@@ -9,26 +9,33 @@ import sys
 from pathlib import Path
 
 HEADERS = Path(__file__).resolve().parents[2] / "include/rowq"
+DOCS = HEADERS.parents[1] / "docs/interfaces"
+ONLY_IN_CONFIG = {"backlog_refresh", "listen", "log_format", "password_command"}  # have no setter
+
+
+def declared(heading):
+    """The options of the generated reference, from this heading to its end."""
+    text = (DOCS / "options.md").read_text().partition(f"## {heading}")[2]
+    return set(re.findall(r"(?m)^\| `(\w+)`", text))
+
 
 # For each subject: the interfaces, and the options that exactly these have.
 NAMES = {
     "worker": {
-        "c++ cli toml": """backoff batch batch_wait dead_letter fair grace keep_dead keep_done lease
-            max_attempts on_connect order poll_interval timeout workers""",
-        "c++ toml": """connect_timeout max_in_flight pool_size priority sql statement_timeout
-            sync_settle weight""",
+        "c++ cli toml": " ".join(declared("Connections") - ONLY_IN_CONFIG),
+        "c++ toml": "priority sql weight",
         "c++ cli": "drain",
         # In C++, these are arguments or part of the handler.
-        "cli toml": """all_queues ca_file db exec headers kind listen log_format password_command post
-            queue row_json secret_file table with_parents""",
+        "cli toml": """all_queues ca_file db exec headers kind post queue row_json secret_file table
+            with_parents """ + " ".join(ONLY_IN_CONFIG),
         "c++": """batch_bytes clock dialect max_workers middleware observer on_decode_error on_failure password
             destination_error readiness_check use_control_tables""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
-        "toml": """backlog_refresh cwd db_env defaults env limit relay retry_statuses route schedule
+        "toml": """cwd db_env defaults env limit relay retry_statuses route schedule
             secret_env subscription worker_pool""",
     },
     "kind": {
-        "c++ toml": "aliases backoff max_attempts timeout",
+        "c++ toml": "aliases " + " ".join(declared("Kinds")),
         "c++": "middleware",
         "toml": """ca_file cwd env exec headers name post retry_statuses secret_env secret_file
             with_parents""",
@@ -89,11 +96,11 @@ def keys(heading):
 FOUND = {
     "worker": {
         "c++": setters("broker.hpp", "BrokerOptions") + setters("subscription.hpp", "Subscription")
-        + members("worker_pool.hpp", "PoolShare"),
+        + setters("job_options.hpp", "Handle&") + members("worker_pool.hpp", "PoolShare"),
         "cli": flags() + flags("work"),
         "toml": keys("") + keys("[[subscription]]")},
     "kind": {
-        "c++": setters("kinds.hpp", "Kind&"),
+        "c++": setters("kinds.hpp", "Kind&") + setters("job_options.hpp", "Handle&"),
         "toml": keys("[[subscription]]\n[[subscription.kind]]")},
     "schedule": {
         "c++": members("schedule.hpp", "Schedule"),
@@ -108,7 +115,7 @@ FOUND = {
 
 
 def problems():
-    reference = (HEADERS.parents[1] / "docs/interfaces/configuration.md").read_text()
+    reference = (DOCS / "configuration.md").read_text() + (DOCS / "options.md").read_text()
     for subject, interfaces in FOUND.items():
         for interface, names in interfaces.items():
             found = {PLURALS.get(name, name) for name in names}

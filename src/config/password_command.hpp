@@ -1,4 +1,4 @@
-// Runs the shell command of --password-command.
+// Runs the shell command of the option `password_command`.
 #pragma once
 
 #include <rowq/observer.hpp>
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace rowq::cli {
+namespace rowq::detail::config {
 
 struct PasswordCommand {
     std::string text; // for sh -c
@@ -19,4 +19,4 @@ struct PasswordCommand {
 // times out; the message contains neither the command nor its output. Thread safe.
 [[nodiscard]] std::string run_password_command(const PasswordCommand& command);
 
-} // namespace rowq::cli
+} // namespace rowq::detail::config

@@ -363,7 +363,7 @@ TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
         return error && error->text().find(words) != std::string::npos;
     };
     schedule.headers = {{"a", "b"}};
-    EXPECT_TRUE(refuses("the header \"a\" cannot be stored"));
+    EXPECT_TRUE(refuses("set headers, but"));
     schedule.headers.clear();
     schedule.columns = {{"tennant", "7"}};
     EXPECT_TRUE(refuses("no column \"tennant\""));

@@ -129,7 +129,7 @@ json AdminJson::of(const WorkerProblem& problem) const {
 json AdminJson::of(const JobDetails& details) const {
     auto object = of(details.job);
     if (details.progress) object["progress"] = progress_json(*details.progress);
-    put_text(object, "parked_column", details.parked_column);
+    put_text(object, "wait_mark_column", details.wait_mark_column);
     if (details.unique_key) object["unique_key"] = *details.unique_key;
     for (const auto& problem : details.problems) object["problems"].push_back(of(problem));
     for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);

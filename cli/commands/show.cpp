@@ -53,7 +53,7 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     print_line("\nCOLUMNS");
     for (const auto& [name, value] : job.columns) {
         const bool is_history = !row.errors.empty() && name == table.column(Role::errors);
-        if (name == job.parked_column)
+        if (name == job.wait_mark_column)
             show_field(name, width, "(none until its wait has ended)");
         else
             show_field(name, width, is_history ? "(see below)" : value_text(value));

@@ -54,7 +54,9 @@ struct ROWQ_API Config {
         std::optional<int> max_attempts = {};     ///< may be unlimited_attempts
         std::optional<BackoffRange> backoff = {}; ///< see rowq::Subscription::backoff()
         std::optional<std::chrono::milliseconds> timeout =
-            {};                    ///< see rowq::Subscription::timeout()
+            {}; ///< see rowq::Subscription::timeout()
+        /// See rowq::Subscription::expires().
+        std::optional<std::chrono::milliseconds> expires = {};
         std::string location = {}; ///< "FILE:LINE:COLUMN" of the entry, for error messages
 
         /// Like Config::set(), for the options of Option::Scope::kind.

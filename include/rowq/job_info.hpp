@@ -110,7 +110,7 @@ struct JobDetails {
     std::vector<WorkerProblem> problems = {};                ///< those that concern this job
     std::optional<JobProgress> progress = {}; ///< of a running job, from its worker's heartbeat
     /// The `due_at` column, if its value is no due time but marks a job that waits or has died waiting.
-    std::string parked_column = {};
+    std::string wait_mark_column = {};
 };
 
 /// A number of jobs. Admin bounds its work on large tables, so a count may be inexact.

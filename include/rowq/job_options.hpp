@@ -22,6 +22,7 @@ struct JobOptions {
     std::optional<std::pair<std::chrono::milliseconds, std::chrono::milliseconds>> backoff;
     std::optional<std::chrono::milliseconds> timeout;
     std::chrono::milliseconds stuck_after = default_stuck_after;
+    std::optional<std::chrono::milliseconds> expires;
     std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
 };
 
@@ -61,6 +62,15 @@ public:
         std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
         job_options().timeout = limit;
         job_options().stuck_after = stuck_after;
+        return handle();
+    }
+
+    /// Lets a job expire instead of starting it for the first time, if it has been due for this long.
+    /// PushOptions::expires takes precedence. Requires the control tables, and a `due_at` or
+    /// `created_at` column; see docs/enqueue-jobs/expiry.md.
+    /// @param limit 1 ms to 100 years. Default: jobs never expire.
+    Handle& expires(std::chrono::milliseconds limit) {
+        job_options().expires = limit;
         return handle();
     }
 

@@ -29,9 +29,7 @@ std::vector<LogBuffer::Line> LogBuffer::take() {
 }
 
 Engine::Engine(std::string url, const std::string& table, Config config, bool is_temporary)
-    : url_(std::move(url)),
-      config_(std::move(config)),
-      shape_{.name = table} {
+    : url_(std::move(url)), config_(std::move(config)), shape_{.name = table} {
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();

@@ -59,7 +59,7 @@ JobInfo read_job_info(
     job.id = query::decode_id(statement, row[0]);
     job.queue = as_text(row[1]).value_or("");
     job.state = read_job_state(row[2]).value_or(JobState::other);
-    if (!is_finished(job.state) && !is_parked_value(view.t.table, row[4]))
+    if (!is_finished(job.state) && !is_wait_mark_value(view.t.table, row[4]))
         job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
     job.payload = as_text(row[5]);
     job.errors = read_failure_history(row[7]);
@@ -312,8 +312,8 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
         for (const auto& column : view.t.catalog.columns) {
             Value value = std::move(result.at(0, position++));
             if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
-            if (&column == view.t.find(Role::due_at) && is_parked_value(view.t.table, value))
-                details.parked_column = column.name;
+            if (&column == view.t.find(Role::due_at) && is_wait_mark_value(view.t.table, value))
+                details.wait_mark_column = column.name;
             if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
             if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
                 value = rowq::to_string(*details.job.id);

@@ -201,7 +201,7 @@ TableInfo table_info(const JobTables& tables) {
             !reuse.empty() && query::fetch(target.database, sql::Statement(reuse), {}).rows() > 0};
 }
 
-bool is_parked_value(const TableSpec& table, const Value& due_at) {
+bool is_wait_mark_value(const TableSpec& table, const Value& due_at) {
     return lifecycle::is_wait_mark(table.time(Role::due_at).decode(due_at));
 }
 

@@ -83,7 +83,7 @@ private:
 [[nodiscard]] TableInfo table_info(const JobTables& tables);
 
 // Whether a value of the due_at column is a wait mark.
-[[nodiscard]] bool is_parked_value(const TableSpec& table, const Value& due_at);
+[[nodiscard]] bool is_wait_mark_value(const TableSpec& table, const Value& due_at);
 
 // Decodes a value of sql::job_state(). Empty for NULL.
 [[nodiscard]] std::optional<JobState> read_job_state(const Value& value);

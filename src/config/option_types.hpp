@@ -129,7 +129,8 @@ inline Type<Ordering> ordering() {
         names.emplace_back(rowq::to_string(static_cast<Ordering>(i)));
     auto type = choice<Ordering>(names);
     type.read = [read = type.read](const Given& given) {
-        if (const auto hint = removed_ordering_hint(given.as<std::string>("a string")); !hint.empty())
+        if (const auto hint = removed_ordering_hint(given.as<std::string>("a string"));
+            !hint.empty())
             throw Error(ErrorCode::invalid_config, fmt::format("{}: {}", given.label, hint));
         return read(given);
     };

@@ -163,6 +163,9 @@ const auto& kind_declarations() {
         {{"timeout", Scope::kind, "Failures",
           "Fail an attempt that takes longer", "none, or 30s for an HTTP handler"},
          types::positive_duration("fail every job"), &From::timeout, &JobOptions::timeout},
+        {{"expires", Scope::kind, "Failures",
+          "Let a job expire if it has been due for this long without ever starting", "never"},
+         types::positive_duration("expire every job"), &From::expires, &JobOptions::expires},
     };
     return all;
 }

@@ -2,7 +2,7 @@
 // turns the claimed rows into jobs.
 #pragma once
 
-#include "consume/batch_wait.hpp"
+#include "admission/batch_wait.hpp"
 #include "consume/claim_errors.hpp"
 #include "consume/completer.hpp"
 #include "consume/delivery_history.hpp"
@@ -46,7 +46,7 @@ private:
     Reporter& reporter_;
     const std::shared_ptr<Completer>& completer_handle_;
     std::stop_token shutdown_;
-    BatchWait batch_wait_;
+    admission::BatchWait batch_wait_;
 };
 
 } // namespace rowq::detail::consume

@@ -1,6 +1,7 @@
 #include "consume/job_policy.hpp"
 
 #include "base/value_conversions.hpp"
+#include "lifecycle/encoding.hpp"
 
 #include <fmt/format.h>
 
@@ -54,6 +55,12 @@ JobPolicy overridden(JobPolicy policy, const JobOptions& options, const std::str
             "the timeout's stuck_after must be between 0 ms and 1 year");
         policy.timeout = options.timeout;
         policy.stuck_after = options.stuck_after;
+    }
+    if (options.expires) {
+        require(
+            *options.expires >= 1ms && *options.expires <= lifecycle::Marker::max_duration,
+            "expires must be between 1 ms and 100 years");
+        policy.expires = options.expires;
     }
     if (options.on_failure) policy.on_failure = options.on_failure;
     return policy;

@@ -59,7 +59,7 @@ Statement make_due(const TableSql& t) {
     const Sql now = t.time(Role::due_at, Parameter::now);
     return t.statement(
         "UPDATE " + t.name + " SET " + due + " = " + now +
-        where({t.equals(Role::id, Parameter::id), due + " > " + now, "NOT " + is_parked(t)}));
+        where({t.equals(Role::id, Parameter::id), due + " > " + now, "NOT " + has_wait_mark(t)}));
 }
 
 } // namespace rowq::detail::sql

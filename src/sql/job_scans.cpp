@@ -54,7 +54,7 @@ std::vector<TableSection> table_sections(const JobView& view) {
     if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
     if (!view.is_dead_letter_table && table.has(Role::due_at))
         unfinished.push_back(JobState::scheduled);
-    if (!view.is_dead_letter_table && can_park(view.t)) unfinished.push_back(JobState::waiting);
+    if (!view.is_dead_letter_table && can_wait(view.t)) unfinished.push_back(JobState::waiting);
     std::vector<MarkerTest> open;
     for (const Status each : {Status::pending, Status::running}) {
         for (const auto& value : table.values(each))

@@ -78,7 +78,7 @@ std::vector<JobState> substates_of(const JobView& view, JobState base) {
     return {};
 }
 
-bool can_park(const TableSql& t) {
+bool can_wait(const TableSql& t) {
     const auto* column = t.find(Role::due_at);
     return column != nullptr &&
            t.dialect.can_store(*column, t.table.time(Role::due_at), lifecycle::last_wait_mark);
@@ -88,8 +88,8 @@ Sql due_time_value(const TableSql& t, Timestamp time) {
     return Sql::value(t.table.time(Role::due_at).encode(time));
 }
 
-Sql is_parked(const TableSql& t) {
-    if (!can_park(t)) return "false";
+Sql has_wait_mark(const TableSql& t) {
+    if (!can_wait(t)) return "false";
     return "(" + t.column(Role::due_at) + " BETWEEN " + due_time_value(t, lifecycle::waiting_time) +
            " AND " + due_time_value(t, lifecycle::last_wait_mark) + ")";
 }
@@ -192,7 +192,7 @@ Statement select_marked_jobs(const JobView& view, std::span<const Id> ids) {
     const TableSql& t = view.t;
     return t.statement(
         select_stored_jobs(view) +
-        where({id_among(t, ids), either_of(may_have_marker(t), is_parked(t)) + " IS TRUE"}));
+        where({id_among(t, ids), either_of(may_have_marker(t), has_wait_mark(t)) + " IS TRUE"}));
 }
 
 Sql has_base_state(const JobView& view, JobState base) {
@@ -203,9 +203,10 @@ Sql has_base_state(const JobView& view, JobState base) {
     case JobState::due:
         return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
     case JobState::scheduled:
-        return conjunction({is(RowState::delayed), not_true(is_parked(view.t)), not_true(moved)});
+        return conjunction(
+            {is(RowState::delayed), not_true(has_wait_mark(view.t)), not_true(moved)});
     case JobState::waiting:
-        return conjunction({is(RowState::delayed), is_parked(view.t), not_true(moved)});
+        return conjunction({is(RowState::delayed), has_wait_mark(view.t), not_true(moved)});
     case JobState::running:
         if (reported.empty()) return is(RowState::running);
         return "(" + is(RowState::running) + " OR " + is(RowState::due) + " AND " + reported + ")";
@@ -245,7 +246,7 @@ Sql job_state(const JobView& view) {
     add(RowState::due,
         unless(is_reported_running(view), JobState::running, queued(refined(JobState::due))));
     add(RowState::delayed,
-        queued(unless(is_parked(view.t), JobState::waiting, refined(JobState::scheduled))));
+        queued(unless(has_wait_mark(view.t), JobState::waiting, refined(JobState::scheduled))));
     add(RowState::running, state_number(JobState::running));
     add(RowState::done, state_number(JobState::done));
     add(RowState::dead, refined(JobState::dead));

@@ -22,9 +22,9 @@ enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 [[nodiscard]] Sql in_state(const TableSql& t, RowState state);
 
 // The condition that a row has a wait mark. "false" if the table cannot store one.
-[[nodiscard]] Sql is_parked(const TableSql& t);
+[[nodiscard]] Sql has_wait_mark(const TableSql& t);
 // Whether the table has a due_at column whose type can store a wait mark.
-[[nodiscard]] bool can_park(const TableSql& t);
+[[nodiscard]] bool can_wait(const TableSql& t);
 // A placeholder with this time, for the due_at column.
 [[nodiscard]] Sql due_time_value(const TableSql& t, Timestamp time);
 

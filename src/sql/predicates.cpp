@@ -135,7 +135,7 @@ Sql has_due_time(const TableSql& t, DueTime time) {
     if (time == DueTime::null) return column + " IS NULL";
     Sql past = column + " <= " + t.time(Role::due_at, Parameter::now);
     if (t.table.only_job() && !shares_lock_keys(t.table)) // see make_due()
-        past = "(" + past + " OR " + column + " IS NOT NULL AND NOT " + is_parked(t) + " AND " +
+        past = "(" + past + " OR " + column + " IS NOT NULL AND NOT " + has_wait_mark(t) + " AND " +
                is_only_job(t) + ")";
     if (time == DueTime::past || !t.nullable(Role::due_at)) return past;
     return "(" + column + " IS NULL OR " + past + ")";

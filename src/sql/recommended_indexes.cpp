@@ -111,7 +111,7 @@ std::optional<IndexAdvice> key_index_advice(
         is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "";
     return IndexAdvice{
         "no index finds the pending jobs of one partition key and those without a key, so claims "
-"slow down as the table grows" +
+        "slow down as the table grows" +
             hint,
         claim_index_ddl(dialect, by_key)};
 }

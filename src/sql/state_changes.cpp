@@ -10,8 +10,8 @@ namespace {
 // A job that was waiting waits again. COALESCE gives the placeholders the column's type.
 Sql redriven_due_time(const TableSql& t) {
     Sql now = t.time(Role::due_at, Parameter::now);
-    if (!can_park(t)) return now;
-    return "CASE WHEN " + is_parked(t) + " THEN COALESCE(" +
+    if (!can_wait(t)) return now;
+    return "CASE WHEN " + has_wait_mark(t) + " THEN COALESCE(" +
            due_time_value(t, lifecycle::waiting_time) + ", " + t.column(Role::due_at) + ") ELSE " +
            now + " END";
 }

@@ -147,7 +147,7 @@ bool Resolver::poll() {
     };
     const auto now = store_->now(), next_wakeup = time_at(0);
     auto next_check = time_at(1);
-    if (!sql::can_park(store_->statements().table())) return false;
+    if (!sql::can_wait(store_->statements().table())) return false;
     if (next_check <= now && !attempt("check the timeouts of waits", [&] { check_timeouts(); }))
         next_check = Timestamp::max();
     bool is_due = next_wakeup <= now;
@@ -162,7 +162,7 @@ bool Resolver::poll() {
 bool Resolver::consume_wakeups() {
     constexpr std::size_t max_rows = 128, max_jobs = 2 * page_size;
     const auto& sql = store_->statements();
-    if (!sql::can_park(sql.table()))
+    if (!sql::can_wait(sql.table()))
         return false; // leaves them to a worker with a fuller description
     std::optional<WakePass> pass;
     Names jobs;

@@ -132,7 +132,7 @@ void Store::check_duration(std::string_view what, std::chrono::milliseconds dura
 }
 
 void Store::require_waiting() {
-    if (!sql::can_park(statements().table()))
+    if (!sql::can_wait(statements().table()))
         reject(fmt::format(
             "a job can wait only if the table has {}: add one, or widen its type",
             lifecycle::wait_mark_requirement));

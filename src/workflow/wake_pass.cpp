@@ -279,7 +279,7 @@ void WakePass::wake_queues() const {
 }
 
 void resolve_now(Store& store, const std::set<std::string>& subjects) noexcept try {
-    if (subjects.empty() || !sql::can_park(store.statements().table())) return;
+    if (subjects.empty() || !sql::can_wait(store.statements().table())) return;
     std::optional<WakePass> pass(std::in_place, store, nullptr, WakePass::Actor::client);
     auto jobs = pass->jobs_for(subjects);
     jobs.resize(std::min(jobs.size(), page_size));

@@ -13,7 +13,7 @@ constexpr std::int64_t promise_due_us = 0, recheck_due_us = 1;
 
 void add_wakeup(Store& store, std::int64_t due_us, std::string subject, Effects& effects) {
     const auto& sql = store.statements();
-    if (!sql::can_park(sql.table())) return;
+    if (!sql::can_wait(sql.table())) return;
     const sql::Wakeup wakeup{due_us, format_uuid(as_chars(generate_uuid())), {std::move(subject)}};
     effects.push_back({{}, sql::wakeup_values(wakeup), sql.add_wakeup, true});
 }

@@ -119,6 +119,16 @@ TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
     EXPECT_EQ(refusal(standard_table()), "");
     EXPECT_EQ(refusal(standard_table(), true), "");
     EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "index"));
+    const auto by_another_column = rowq::table("rowq_jobs")
+                                       .id("id")
+                                       .queue("queue")
+                                       .locked_until("locked_until")
+                                       .due_at("retry_after")
+                                       .attempt("attempt")
+                                       .failed_at("failed_at")
+                                       .partition_key("kind")
+                                       .payload("payload");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "--order none", refusal(by_another_column));
 }
 
 // Older versions refuse a claim strategy that they cannot parse.

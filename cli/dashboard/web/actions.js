@@ -137,7 +137,7 @@ const stopMessages = {
 };
 
 /** The actions that the job's state allows. */
-export function jobButtons(info, { id, state, parked_column: isParked }) {
+export function jobButtons(info, { id, state, wait_mark_column: isParked }) {
     const makeDue = (operation) => async () => {
         const { count } = await post(`jobs/${operation}`, { filter: { ids: [id] } });
         if (count === 0) toast(nothingChanged, 'warning');

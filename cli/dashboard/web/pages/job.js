@@ -73,7 +73,7 @@ const detailsCard = (job, info) =>
         ['Table', info.table],
     ]));
 
-function rowCard({ columns = {}, parked_column: parked }) {
+function rowCard({ columns = {}, wait_mark_column: parked }) {
     const cell = (name, value) => {
         if (name === parked) return h('span.muted', 'none until its wait has ended');
         if (value === null) return h('span.muted', 'NULL');

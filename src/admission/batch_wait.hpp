@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-namespace rowq::detail::consume {
+namespace rowq::detail::admission {
 
 // Waiting jobs stay unclaimed in the table. They hold no lease, lock or connection and lose no
 // attempt in a crash, and several processes do not split them into partial batches.
@@ -25,8 +25,7 @@ public:
     void set_in_flight(std::set<Id> ids) noexcept { in_flight_ = std::move(ids); }
 
     // Claims jobs, unless the batch should wait. The result then says when to claim again.
-    [[nodiscard]] admission::Admission::Result claim(
-        admission::Admission& admission, const admission::Admission::Request& request);
+    [[nodiscard]] Admission::Result claim(Admission& admission, const Admission::Request& request);
 
 private:
     using Time = std::chrono::steady_clock::time_point;
@@ -39,4 +38,4 @@ private:
     std::map<Id, Time> deadlines_; // of the jobs that were due in the last poll
 };
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::admission

@@ -1,11 +1,9 @@
-#include "consume/batch_wait.hpp"
+#include "admission/batch_wait.hpp"
 
 #include <algorithm>
 #include <array>
 
-namespace rowq::detail::consume {
-
-using admission::Admission;
+namespace rowq::detail::admission {
 
 Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
     if (!enabled()) return admission.claim(request);
@@ -54,4 +52,4 @@ BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_
     return {};
 }
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::admission

@@ -4,10 +4,10 @@
 //   Defaults: 10,000,000 rows, 5 rounds
 //
 // The table is that of `rowq init --with done-jobs`. Its shape says what most of its jobs are.
-#include "admin/init.hpp"
 #include "harness/options.hpp"
 #include "harness/results.hpp"
-#include "sql/recommended_indexes.hpp"
+#include "operations/admin/init.hpp"
+#include "storage/sql/schema/recommended_indexes.hpp"
 #include "support/peak_memory.hpp"
 
 #include <rowq/admin.hpp>

@@ -6,10 +6,10 @@
 //
 // Each round also measures a clean table for reference. Held jobs appear to rowq as claimed by
 // another process. An extra SQLite case has the measured broker hold them itself.
-#include "claim/file_lock/file_lock_claims.hpp"
-#include "db/ofd_file_locks.hpp"
+#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "harness/options.hpp"
 #include "harness/results.hpp"
+#include "storage/db/ofd_file_locks.hpp"
 
 #include <fmt/format.h>
 #include <malloc.h>

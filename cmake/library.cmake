@@ -1,15 +1,15 @@
 # The library. Each driver has its own folder, which is left out if the driver is disabled.
 
-file(GLOB rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/*.cpp ${PROJECT_SOURCE_DIR}/src/*/*/*.cpp)
-list(FILTER rowq_sources EXCLUDE REGEX "/src/metrics/[^/]*$")   # see metrics.cmake
+file(GLOB_RECURSE rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*.cpp)
+list(FILTER rowq_sources EXCLUDE REGEX "/src/operations/metrics/[^/]*$")   # see metrics.cmake
 if(NOT ROWQ_POSTGRES)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/db/postgres/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/postgres/")
 endif()
 if(NOT ROWQ_MYSQL)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/db/mysql/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/mysql/")
 endif()
 if(NOT ROWQ_SQLITE)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/db/sqlite/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/sqlite/")
 endif()
 if(NOT rowq_sources)   # CMake requires at least one source
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
@@ -19,7 +19,7 @@ endif()
 add_library(rowq STATIC ${rowq_sources})
 rowq_target(rowq)
 rowq_define_drivers(rowq)
-set_source_files_properties(${PROJECT_SOURCE_DIR}/src/base/version.cpp PROPERTIES
+set_source_files_properties(${PROJECT_SOURCE_DIR}/src/foundation/base/version.cpp PROPERTIES
     COMPILE_DEFINITIONS ROWQ_VERSION="${PROJECT_VERSION}")
 set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON)
 rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)

@@ -12,7 +12,7 @@ if(NOT rowq_metrics_client_FOUND)
     return()
 endif()
 
-file(GLOB rowq_metrics_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/metrics/*.cpp)
+file(GLOB rowq_metrics_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/operations/metrics/*.cpp)
 add_library(rowq_metrics STATIC ${rowq_metrics_sources})
 rowq_target(rowq_metrics)
 rowq_unity(rowq_metrics 1)

@@ -1,6 +1,6 @@
 // W1, W2, W4 and W9: the throughput of a broker that starts on a backlog of due jobs.
 #include "harness/peers.hpp"
-#include "sql/recommended_indexes.hpp"
+#include "storage/sql/schema/recommended_indexes.hpp"
 #include "workloads/comparison.hpp"
 #include "workloads/workloads.hpp"
 

@@ -1,6 +1,6 @@
 // W10: what metrics, heartbeats, error recording and an open dashboard cost the workers.
-#include "admin/init.hpp"
 #include "dashboard/result_cache.hpp"
+#include "operations/admin/init.hpp"
 #include "workloads/comparison.hpp"
 #include "workloads/workloads.hpp"
 

@@ -1,4 +1,4 @@
-# Generated from src/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1.
+# Generated from src/operations/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1.
 from dataclasses import dataclass
 from typing import Literal, TypedDict
 

@@ -1,7 +1,7 @@
 // Pushing jobs inside a SOCI, libpqxx or SQLiteCpp transaction.
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
-#include "db/mysql/url.hpp"
+#include "storage/db/mysql/url.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/bridges/pqxx.hpp>

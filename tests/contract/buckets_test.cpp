@@ -1,6 +1,6 @@
 // Tables with shards, on plain PostgreSQL and on the Citus cluster that ROWQ_TEST_CITUS names.
-#include "admin/init.hpp"
-#include "sql/plan.hpp"
+#include "operations/admin/init.hpp"
+#include "storage/sql/claims/plan.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 #include "support/postgres_database.hpp"

@@ -1,6 +1,6 @@
 // The roles that describe existing tables: status, filters, order, lease starts and epoch times.
-#include "db/database.hpp"
-#include "sql/recommended_indexes.hpp"
+#include "storage/db/database.hpp"
+#include "storage/sql/schema/recommended_indexes.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

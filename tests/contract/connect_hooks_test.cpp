@@ -1,5 +1,5 @@
 // The on-connect hook and the password callback.
-#include "db/url.hpp"
+#include "storage/db/url.hpp"
 #include "support/matrix.hpp"
 #include "support/required.hpp"
 

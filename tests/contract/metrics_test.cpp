@@ -1,7 +1,7 @@
 // rowq::metrics: what a scrape reports, and that it does not depend on the database.
 #if ROWQ_WITH_METRICS
 
-#include "metrics/backlog_series.hpp"
+#include "operations/metrics/backlog_series.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/control.hpp>

@@ -4,8 +4,8 @@
 
 #if ROWQ_WITH_MYSQL
 
-#include "base/value_conversions.hpp"
-#include "db/mysql/url.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/mysql/url.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 // Batch handlers on FIFO groups and ordered keys.
+#include "model/table/description.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
-#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>

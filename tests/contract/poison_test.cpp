@@ -1,6 +1,6 @@
 // An expired lease is evidence of a crash; an ordinary retry is not.
-#include "claim/open_queue.hpp"
-#include "db/pool.hpp"
+#include "engine/claim/open_queue.hpp"
+#include "storage/db/pool.hpp"
 #include "support/matrix.hpp"
 
 #include <atomic>

@@ -3,10 +3,10 @@
 
 #if ROWQ_WITH_POSTGRES
 
-#include "admin/init.hpp"
-#include "admin/source.hpp"
-#include "db/prepared_statements.hpp"
-#include "sql/create_table.hpp"
+#include "operations/admin/init.hpp"
+#include "operations/admin/source.hpp"
+#include "storage/db/prepared_statements.hpp"
+#include "storage/sql/schema/create_table.hpp"
 
 #include <limits>
 

@@ -1,5 +1,5 @@
 // Stored schedules: declaring, running, policies and failures.
-#include "cron/schedule_changes.hpp"
+#include "engine/cron/schedule_changes.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

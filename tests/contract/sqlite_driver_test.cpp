@@ -1,9 +1,9 @@
 // The SQLite driver: opening, values, statements, reads.
-#include "admin/init.hpp"
-#include "admin/source.hpp"
-#include "db/sqlite/database.hpp"
-#include "db/sqlite/shared_file.hpp"
-#include "sql/create_table.hpp"
+#include "operations/admin/init.hpp"
+#include "operations/admin/source.hpp"
+#include "storage/db/sqlite/database.hpp"
+#include "storage/db/sqlite/shared_file.hpp"
+#include "storage/sql/schema/create_table.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>

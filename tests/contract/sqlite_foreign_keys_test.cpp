@@ -1,6 +1,6 @@
 // SQLite enforces foreign keys unless the connection URL turns them off.
-#include "db/database.hpp"
-#include "db/sqlite/shared_file.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/sqlite/shared_file.hpp"
 #include "support/matrix.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 // Strict FIFO order: no job overtakes a head that is delayed, backing off or dead.
-#include "sql/recommended_indexes.hpp"
+#include "model/table/description.hpp"
+#include "storage/sql/schema/recommended_indexes.hpp"
 #include "support/matrix.hpp"
-#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/json.hpp>

@@ -1,8 +1,8 @@
 // Unique jobs: conflict policies against waiting and running jobs, and concurrent pushes.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
+#include "model/table/description.hpp"
 #include "support/matrix.hpp"
-#include "table/description.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>

@@ -1,11 +1,11 @@
 // The contents of the control tables: whatever a row holds, it is read into values that are safe to
 // use, or is rejected. The input is a JSON or text column, and its lines are the columns of a row.
-#include "admission/limit_usage.hpp"
-#include "base/json_object.hpp"
-#include "base/value_conversions.hpp"
-#include "control/heartbeat.hpp"
-#include "control/limit_store.hpp"
-#include "cron/definition.hpp"
+#include "engine/admission/limit_usage.hpp"
+#include "engine/control/heartbeat.hpp"
+#include "engine/control/limit_store.hpp"
+#include "engine/cron/definition.hpp"
+#include "foundation/base/json_object.hpp"
+#include "foundation/base/value_conversions.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

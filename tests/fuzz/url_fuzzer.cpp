@@ -1,9 +1,9 @@
 // Connection URLs: parsers reject bad input with a typed error, and never reveal a password.
-#include "db/mysql/url.hpp"
-#include "db/postgres/url.hpp"
-#include "db/sqlite/url.hpp"
-#include "db/url.hpp"
 #include "fuzz.hpp"
+#include "storage/db/mysql/url.hpp"
+#include "storage/db/postgres/url.hpp"
+#include "storage/db/sqlite/url.hpp"
+#include "storage/db/url.hpp"
 
 #include <rowq/error.hpp>
 

@@ -59,7 +59,7 @@ std::string python_fields(OptionScopes scopes, std::string_view initializer = ""
 
 TEST(DeclaredOptions, have_a_reference_page) {
     constexpr auto page = R"(# Options
-<!-- Generated from src/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
+<!-- Generated from src/operations/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
 
 An option has one name in the [configuration file](configuration.md), on the command line and in Python.
 
@@ -99,7 +99,7 @@ See [outcomes](../delivery/outcomes.md#when-a-handler-throws).
 
 TEST(DeclaredOptions, have_types_in_python) {
     constexpr auto source =
-        R"(# Generated from src/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1.
+        R"(# Generated from src/operations/config/options.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1.
 from dataclasses import dataclass
 from typing import Literal, TypedDict
 

@@ -1,10 +1,10 @@
 // Lets a test claim and settle jobs step by step, without a broker.
 #pragma once
 
-#include "admission/admission.hpp"
-#include "claim/claims.hpp"
-#include "claim/open_queue.hpp"
-#include "claim/settle/group_commit_settler.hpp"
+#include "engine/admission/admission.hpp"
+#include "engine/claim/claims.hpp"
+#include "engine/claim/open_queue.hpp"
+#include "engine/claim/settle/group_commit_settler.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>

@@ -1,7 +1,7 @@
 // A private database for each test, with direct sessions that bypass rowq.
 #pragma once
 
-#include "db/database_kind.hpp"
+#include "storage/db/database_kind.hpp"
 
 #include <memory>
 #include <optional>

@@ -2,9 +2,9 @@
 // types.
 #include "support/described_tables.hpp"
 
-#include "sql/bulk_changes.hpp"
-#include "sql/insert.hpp"
-#include "sql/job_queries.hpp"
+#include "storage/sql/push/insert.hpp"
+#include "storage/sql/reports/job_queries.hpp"
+#include "storage/sql/states/bulk_changes.hpp"
 #include "support/job_table.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 // Sample tables for each claim strategy and set of roles, used by golden and live-server tests.
 #pragma once
 
-#include "sql/dialect.hpp"
+#include "storage/sql/dialect.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>

@@ -1,8 +1,8 @@
 // Temporary folders and shorthands for using the SQLite driver.
 #pragma once
 
-#include "db/database.hpp"
-#include "db/drivers.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

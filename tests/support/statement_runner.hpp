@@ -1,7 +1,7 @@
-// Runs statements from src/sql on a direct session, bypassing rowq's drivers.
+// Runs statements from src/storage/sql on a direct session, bypassing rowq's drivers.
 #pragma once
 
-#include "sql/dialect.hpp"
+#include "storage/sql/dialect.hpp"
 #include "support/databases.hpp"
 
 #include <map>

@@ -1,7 +1,7 @@
 // The order in which shards are visited, and what is refused on Citus.
-#include "admission/shard_claims.hpp"
-#include "preflight/config_checks.hpp"
-#include "preflight/topology.hpp"
+#include "engine/admission/shard_claims.hpp"
+#include "engine/preflight/config_checks.hpp"
+#include "engine/preflight/topology.hpp"
 
 #include <rowq/table.hpp>
 

@@ -1,5 +1,5 @@
 // Tests where ClaimCursor starts each claim, using simulated time.
-#include "claim/claim_cursor.hpp"
+#include "engine/claim/claim_cursor.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests the startup checks that need no connection, and how findings become an Error.
-#include "preflight/config_checks.hpp"
+#include "engine/preflight/config_checks.hpp"
 
 #include <rowq/table.hpp>
 

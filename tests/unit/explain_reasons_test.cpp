@@ -1,5 +1,5 @@
 // The order and wording of the reasons that Admin::explain() derives from given facts.
-#include "admin/explain/reasons.hpp"
+#include "operations/admin/explain/reasons.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The stored form of heartbeats.
-#include "control/heartbeat.hpp"
+#include "engine/control/heartbeat.hpp"
 
 #include <gtest/gtest.h>
 

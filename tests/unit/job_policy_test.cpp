@@ -1,7 +1,7 @@
 // Delays and defaults after failures.
-#include "base/backoff.hpp"
-#include "claim/file_lock/file_lock_claims.hpp"
-#include "consume/job_policy.hpp"
+#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "engine/consume/job_policy.hpp"
+#include "foundation/base/backoff.hpp"
 
 #include <rowq/table.hpp>
 

@@ -1,5 +1,5 @@
 // The arithmetic of limits, with several accounts on one simulated row.
-#include "admission/limit_account.hpp"
+#include "engine/admission/limit_account.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The text and JSON forms of log lines.
-#include "base/json_object.hpp"
+#include "foundation/base/json_object.hpp"
 
 #include <rowq/log.hpp>
 

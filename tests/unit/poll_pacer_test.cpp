@@ -1,5 +1,5 @@
 // Tests when PollPacer allows the next claim, using simulated time.
-#include "consume/poll_pacer.hpp"
+#include "engine/consume/poll_pacer.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests how many jobs a subscription prefetches.
-#include "consume/prefetch_window.hpp"
+#include "engine/consume/prefetch_window.hpp"
 
 #include <gtest/gtest.h>
 

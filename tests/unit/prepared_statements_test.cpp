@@ -1,5 +1,5 @@
 // Tests the per-connection cache of prepared statements.
-#include "db/prepared_statements.hpp"
+#include "storage/db/prepared_statements.hpp"
 
 #include <gtest/gtest.h>
 

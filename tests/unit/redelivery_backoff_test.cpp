@@ -1,5 +1,5 @@
 // In-memory backoff and attempt counts.
-#include "consume/redelivery_backoff.hpp"
+#include "engine/consume/redelivery_backoff.hpp"
 
 #include <gtest/gtest.h>
 

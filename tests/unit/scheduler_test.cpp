@@ -1,5 +1,5 @@
 // Decisions of the scheduler about retries and poison jobs.
-#include "consume/scheduler.hpp"
+#include "engine/consume/scheduler.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // How schedulers behave in a shared pool, without threads or a clock.
-#include "consume/shared_pool.hpp"
+#include "engine/consume/shared_pool.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Tests parameter binding. A missing value is an error rather than NULL, as is an unknown database
 // kind.
-#include "query/bind.hpp"
-#include "sql/dialect.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/dialect.hpp"
 
 #include <rowq/error.hpp>
 

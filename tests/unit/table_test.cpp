@@ -1,5 +1,5 @@
 // Tests validation and accessors of table descriptions.
-#include "table/description.hpp"
+#include "model/table/description.hpp"
 
 #include <rowq/table.hpp>
 

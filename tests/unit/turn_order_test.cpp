@@ -1,5 +1,5 @@
 // Weighted round robin between partition keys.
-#include "admission/turn_order.hpp"
+#include "engine/admission/turn_order.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Tests connection URLs: driver selection, validation and password redaction.
-#include "db/database.hpp"
-#include "db/url.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/url.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,6 +1,6 @@
 // Value conversions are exact or return nullopt.
-#include "base/value_conversions.hpp"
-#include "db/query.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/query.hpp"
 
 #include <gtest/gtest.h>
 

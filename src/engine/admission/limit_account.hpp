@@ -1,0 +1,115 @@
+// One subscription's part in the usage of one limit.
+#pragma once
+
+#include "engine/admission/limit_usage.hpp"
+
+#include <rowq/limit.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+namespace rowq::detail::admission {
+
+// Decides how many jobs may start, and what to write to the limit's row for that. A slot whose job
+// has ended is kept for a moment, so a saturated concurrency limit costs no statement per job.
+//
+// A synchronization reads the row, calls plan(), writes the row if that says so, and calls commit()
+// or fail(). Only add_job(), finish_jobs(), refund() and set_limit() may be called in between.
+//
+// A state machine without I/O, locks or a clock. Not thread safe.
+class LimitAccount {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    using Duration = std::chrono::microseconds;
+
+    // How long a free slot is kept for the next job.
+    static constexpr std::chrono::milliseconds linger{50};
+    // How often to look whether another process has freed a slot.
+    static constexpr std::chrono::milliseconds slot_poll_interval{100};
+
+    // Permission to claim jobs. They count as running until finish_jobs().
+    struct Grant {
+        std::int64_t jobs = 0;
+        Time retry_at = {};            // if the limit is reached: when to ask again
+        Timestamp taken_at = {};       // see TokenBucket::refund()
+        std::optional<Rate> rate = {}; // at which its tokens were taken
+        Time next_token = {};          // if there is none: when there will be one, barring refunds
+    };
+    struct Holder {
+        std::int64_t id = 0;
+        bool locked = false; // see SlotShare
+    };
+    struct Update {
+        LimitUsage usage;
+        bool changed = false; // `usage` must be written
+        Timestamp planned_at = {};
+        Limit limit = {}; // that it was planned with
+        std::int64_t granted = 0;
+        std::int64_t held = 0;
+        std::int64_t refunded = 0;
+        Duration token_wait = {};
+    };
+
+    // A process that is silent for `lease` loses its slots. That takes at most a quarter longer,
+    // or half a second, so that they outlast the leases of its jobs.
+    LimitAccount(Limit limit, std::chrono::milliseconds lease);
+
+    [[nodiscard]] const Limit& limit() const noexcept { return limit_; }
+    void set_limit(const Limit& limit);
+
+    // Answers from what is known. Empty if it takes a synchronization.
+    [[nodiscard]] std::optional<Grant> try_reserve(std::int64_t jobs, Time now);
+    // Counts a job that started without a grant, before there was a limit.
+    void add_job() noexcept;
+    void finish_jobs(std::int64_t count, Time now) noexcept;
+    // Returns `count` unused tokens of a grant with the next synchronization. They are lost if that
+    // fails, since it may have been committed, or if the rate has changed.
+    void refund(const Grant& grant, std::int64_t count) noexcept;
+
+    [[nodiscard]] Update plan(
+        LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs,
+        Duration lead = {}) const;
+    // `read_at`: when the row was asked for.
+    Grant commit(const Update& update, Time read_at, Time now);
+    void fail(Time now) noexcept;
+    // Call if the row may no longer show this account's slots.
+    void invalidate() noexcept;
+
+    // Whether the slots were recently seen to be within the limit.
+    [[nodiscard]] bool verified(Time now) const noexcept {
+        return !limit_.concurrency || now < verified_until_;
+    }
+    // Whether the last synchronization found more slots in use than the limit allows.
+    [[nodiscard]] bool exceeded() const noexcept { return exceeded_; }
+    // Whether slots are to be renewed, recorded or returned, or tokens refunded. With `flush`, no
+    // slot lingers.
+    [[nodiscard]] bool needs_sync(Time now, bool flush) const noexcept;
+    // Whether the account holds and remembers nothing, so that it can be dropped.
+    [[nodiscard]] bool is_idle(Time now) const noexcept;
+
+private:
+    [[nodiscard]] SlotShare renewed(
+        const SlotShare& stored, const SlotShare& wanted, Timestamp now) const noexcept;
+
+    Limit limit_;
+    Duration lease_;
+    Duration renewal_interval_;
+
+    std::int64_t running_ = 0; // jobs in flight, and those that a claim in progress may return
+    std::int64_t held_ = 0;    // slots in the row
+    bool stale_ = false;       // the row may differ from `held_`, or lacks slots for `running_`
+    bool exceeded_ = false;
+    std::int64_t unused_tokens_ = 0;
+    Timestamp unused_since_{}; // when the oldest of them was taken
+    Time verified_until_{};
+    Time spare_since_{};     // since when `held_` has exceeded `running_`
+    Time no_slots_until_{};  // no further slots are asked for until then
+    Time no_tokens_until_{}; // no tokens are asked for until then
+    Time next_token_{};
+    Time last_grant_{};
+    Time next_renewal_{};
+    Time next_retry_{}; // after a failure
+};
+
+} // namespace rowq::detail::admission

@@ -1,0 +1,527 @@
+// Starts and stops the subscriptions of a broker.
+#include "engine/broker/broker_core.hpp"
+
+#include "engine/broker/key_upkeep.hpp"
+#include "engine/broker/signal_guard.hpp"
+#include "engine/claim/cancellation.hpp"
+#include "engine/claim/open_queue.hpp"
+#include "engine/claim/schema_tracker.hpp"
+#include "engine/claim/session_claim.hpp"
+#include "engine/consume/inbox.hpp"
+#include "engine/control/data_format.hpp"
+#include "storage/query/server_clock.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+
+namespace rowq::detail {
+
+namespace {
+
+// At startup: how many subscriptions make their first claim concurrently, and how long a slow claim
+// may delay the start of the next subscription.
+constexpr std::size_t max_concurrent_starts = 32;
+constexpr std::chrono::milliseconds first_claim_timeout{10};
+
+// Time allowed after the grace period to release running jobs. Database calls are then aborted.
+constexpr std::chrono::milliseconds release_timeout{3'000};
+
+// Caps the grace period, so that computing the shutdown deadline cannot overflow.
+constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
+
+// Connections for settlements, lease renewals and publishing, in addition to those for claims.
+constexpr std::size_t spare_connections = 2;
+
+// Makes the options agree with max_in_flight. Batch handlers prefetch nothing, so for them it is
+// enough to divide it among the workers.
+void apply_max_in_flight(const consume::SubscriptionConfig& config) {
+    auto& options = *config.options;
+    if (options.inbox && !options.max_in_flight)
+        options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
+    const std::size_t limit = options.max_in_flight.value_or(0);
+    if (limit == 0 || options.workers == 0) return;
+    options.workers = std::min(options.workers, limit);
+    if (!config.handler.call_batch) return;
+    options.batch = std::min(options.batch.value_or(default_batch_size), limit / options.workers);
+}
+
+// The pool size at which no worker has to wait for a connection. With file locks, as on SQLite, no
+// claim holds a connection.
+std::size_t needed_connections(
+    const std::deque<consume::SubscriptionConfig>& subscriptions, bool has_file_locks) noexcept {
+    // Subscriptions that hold no connection while a handler runs add at most this many.
+    constexpr std::size_t max_shared = 8;
+    constexpr std::size_t for_claims = 2;
+    constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
+    std::size_t held = 0;                          // connections that are held while handlers run
+    std::size_t shared = 0;
+    for (const auto& config : subscriptions) {
+        const ClaimStrategy strategy = config.table.strategy();
+        if (has_file_locks || (strategy == ClaimStrategy::lease && !config.handler.writes)) {
+            shared += for_claims;
+        } else if (strategy == ClaimStrategy::advisory && config.handler.call_batch) {
+            held +=
+                config.max_running() *
+                std::min(config.options->batch.value_or(max_advisory_batch), max_advisory_batch);
+        } else {
+            held += config.reads_one_fifo_group() ? 1 : config.max_running();
+            if (strategy == ClaimStrategy::lease) held += for_claims;
+        }
+    }
+    return spare_connections + held + std::min(shared, max_shared);
+}
+
+// Marks calls to the user's observer as callbacks, so that a stop() from one does not block.
+class ScopedObserver final : public Observer {
+public:
+    explicit ScopedObserver(std::shared_ptr<Observer> observer) : observer_(std::move(observer)) {}
+
+    void on(const Event& event) noexcept override {
+        const claim::CallbackScope callback;
+        observer_->on(event);
+    }
+
+private:
+    std::shared_ptr<Observer> observer_;
+};
+
+BrokerConfig checked(BrokerConfig options) {
+    using namespace std::chrono_literals;
+    if (options.pool_size == 1)
+        throw Error(
+            ErrorCode::invalid_config,
+            "pool_size cannot be 1, because claims and settlements each need a connection: "
+            "use at least 2, or 0 (the default) to size the pool automatically");
+    if (options.connect_timeout < 1ms || options.statement_timeout < 1ms)
+        throw Error(
+            ErrorCode::invalid_config,
+            "connect_timeout and statement_timeout must be at least 1 ms");
+    if (options.grace < 0ms)
+        throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
+    if (std::ranges::count(options.middleware, nullptr) > 0)
+        throw Error(ErrorCode::invalid_config, "middleware cannot be null");
+    options.observer =
+        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer();
+    if (!options.clock) options.clock = std::make_shared<const Clock>();
+    return options;
+}
+
+db::Options database_options(const BrokerConfig& options) {
+    db::Options result;
+    result.pool_size = options.pool_size == 0 ? spare_connections : options.pool_size;
+    result.pool_growth = options.pool_size == 0 ? 16 : 0;
+    result.connect_timeout = options.connect_timeout;
+    result.statement_timeout = options.statement_timeout;
+    result.dialect = options.dialect;
+    result.hooks = {options.on_connect, options.password};
+    return result;
+}
+
+} // namespace
+
+BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
+    : options_(checked(options)),
+      database_(db::open_database(url, database_options(options_))),
+      notifier_(std::make_shared<notify::Notifier>(
+          runtime_, *database_, !options.dialect || options.dialect->has_notifications())),
+      stopper_(runtime_, [this](auto) {
+          stop_and_wait();
+          return runtime::never;
+      }) {
+    if (options_.uses_database_clock) options_.clock = query::server_clock(database_, runtime_);
+}
+
+BrokerCore::~BrokerCore() {
+    stop_and_wait();
+    stopper_.stop();
+    // These call into the consumers, so they must stop before the consumers are destroyed.
+    timeouts_.clear();
+    schedules_.runners().clear();
+    for (auto& agent : agents_) agent.stop();
+    key_upkeep_.clear();
+    retention_.reset();
+    if (monitor_) monitor_->stop();
+    // Consumers wake each other, so join all of them before destroying any.
+    for (const auto& consumer : consumers_) consumer->join();
+    consumers_.clear();
+    settler_.reset();
+    monitor_.reset();
+    notifier_->finish();
+    database_->close();
+}
+
+void BrokerCore::add(consume::SubscriptionConfig config) {
+    const std::lock_guard lock(mutex_);
+    const auto& table = config.table.name();
+    const auto reject = [&](std::string_view text, ErrorCode code = ErrorCode::invalid_config) {
+        throw Error(code, text).at(table, config.name());
+    };
+    if (state_ != State::starting)
+        reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
+    if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
+        reject("the table has a queue column: specify which queue to read");
+    if (!config.table.has(Role::queue) && !config.queue.empty())
+        reject("the table has no queue column: subscribe without a queue name");
+    if (!config.row_mode && !config.table.row_json() && !config.table.has(Role::payload))
+        reject("the handler takes a payload, but the table's description has no payload column");
+    if (queues_.contains({table, config.queue}))
+        reject(
+            "this broker already subscribes to the queue: raise workers() instead",
+            ErrorCode::already_subscribed);
+    if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
+    if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
+    const auto& added = subscriptions_.emplace_back(std::move(config));
+    queues_.emplace(added.table.name(), added.queue);
+}
+
+std::deque<consume::SubscriptionConfig> BrokerCore::subscriptions() {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(ErrorCode::closed, "the broker has started or stopped: make a new one");
+    return subscriptions_;
+}
+
+void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer) {
+    const std::lock_guard lock(mutex_);
+    close_inboxes();
+    queues_.clear();
+    subscriptions_ = {std::move(config)};
+    options_.observer = std::move(observer);
+}
+
+void BrokerCore::declare(TableSpec table, Schedule schedule) {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(
+            ErrorCode::closed, "the broker has started or stopped: use Admin::add_schedule()");
+    schedules_.declare(std::move(table), std::move(schedule));
+}
+
+// Runs the startup checks of a subscription, throws their errors and reports their warnings.
+std::unique_ptr<consume::Consumer> BrokerCore::open(
+    consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+    consume::SharedPools& pools) try {
+    config.policies = {config.table, *config.options, config.handler, options_.middleware};
+    config.attach = component_->attach_to(config);
+    config.effects = component_->effects_for(config.table);
+    TableSpec claimed = config.table;
+    claimed.set_attempt_limits(config.policies.attempt_limits());
+    claimed.claim_kinds(config.policies.claimed_kinds());
+    if (config.only_job) claimed.claim_only(*config.only_job);
+    auto opened = claim::open_queue(
+        *database_, *options_.clock, sql::dialect_for(database_->kind()),
+        {.table = std::move(claimed),
+         .queue = config.queue,
+         .writes = config.handler.writes,
+         .batches = bool(config.handler.call_batch),
+         .routes_kinds = !config.handler.kinds.empty(),
+         .options = *config.options,
+         .lease = config.options->lease.value_or(
+             config.table.declared_lease().value_or(options_.lease))});
+    const auto catalog = opened.queue.schema->catalog();
+    config.table.match_columns(catalog);
+    TableSpec declared = config.table;
+    declared.set_lease(opened.queue.lease);
+    const auto findings = registrations.check(declared);
+    preflight::throw_errors(findings);
+    preflight::throw_errors(registrations.check_order_is_chosen(opened.queue.table, catalog));
+    opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
+    opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
+    if (auto& shards = opened.queue.shards; shards->can_fail_in_part())
+        shards = shard_maps_.try_emplace(config.table.name(), shards).first->second;
+    auto consumer = std::make_unique<consume::Consumer>(
+        config, std::move(opened.queue),
+        consume::BrokerContext{
+            *options_.observer, *monitor_, *settler_, runtime_, threads_, idle_workers_,
+            [this] { stop_if_drained(); },
+            [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
+        pools.get_or_create(config.options->worker_pool));
+    consumer->reporter().report({.kind = Event::Kind::opened});
+    for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
+    return consumer;
+} catch (const Error& error) {
+    throw error.at(config.table.name(), config.name());
+}
+
+broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
+    if (state_ != State::starting)
+        throw Error(
+            ErrorCode::closed, state_ == State::running ? "the broker is already running"
+                                                        : "the broker has stopped: make a new one");
+    for (auto& config : subscriptions_) {
+        if (config.options->order) config.table.set_ordering(*config.options->order);
+        apply_max_in_flight(config);
+    }
+    connections_ = 0;
+    add_connections(
+        needed_connections(subscriptions_, sql::capabilities_of(database_->kind()).single_writer));
+    broker::Consumers opened;
+    control::RegistrationCheck registrations(*database_);
+    std::set<std::string> tables;
+    for (auto& config : subscriptions_) {
+        config.table = control::with_registered_key(*database_, config.table);
+        opened.push_back(open(config, registrations, pools));
+        if (options_.use_control_tables && tables.insert(config.table.name()).second)
+            control::require_same_format(*database_, config.table.name());
+    }
+    return opened;
+}
+
+void BrokerCore::check() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    static_cast<void>(open_all(pools));
+    schedules_.check(*database_, push_effects_of(*this));
+}
+
+void BrokerCore::start() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    auto opened = open_all(pools);
+    open_services(opened);
+    consumers_ = std::move(opened);
+    router_.emplace(runtime_, *database_, *options_.observer, consumers_);
+    started_ = true;
+    try {
+        stopper_.start(runtime::never); // starts the runtime's thread, so no later start can fail
+        for (auto& service : timeouts_) service.start();
+        router_->listen();
+        pools.start();
+        for (std::size_t i = 0; i < consumers_.size(); ++i) {
+            if (i >= max_concurrent_starts)
+                consumers_[i - max_concurrent_starts]->wait_for_first_claim(first_claim_timeout);
+            consumers_[i]->start();
+        }
+    } catch (...) {
+        state_ = State::stopped;
+        router_->stop();
+        for (const auto& consumer : consumers_) consumer->stop_scheduling();
+        options_.observer->on({.kind = Event::Kind::stopping});
+        for (const auto& consumer : consumers_) consumer->interrupt_handlers();
+        throw;
+    }
+    state_ = State::running;
+    router_->start_polling();
+    for (auto& agent : agents_) agent.start();
+    for (auto& runner : schedules_.runners()) runner.service().start();
+    for (auto& service : key_upkeep_) service.start();
+    for (auto* service : component_->services()) service->start();
+    if (retention_->has_work()) retention_->service().start();
+}
+
+void BrokerCore::add_connections(std::size_t count) {
+    if (options_.pool_size == 0) database_->reserve(connections_ += count);
+}
+
+// The pool grows by the connections that services can occupy, so that blocked services take none
+// from each other, or from settlements and lease renewals.
+void BrokerCore::add_service_connections(std::size_t count) {
+    if (!sql::capabilities_of(database_->kind()).single_writer) add_connections(count);
+}
+
+bool BrokerCore::has_control_tables(std::string_view table) const {
+    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+    return agent != agents_.end() && agent->has_control_tables();
+}
+
+void BrokerCore::open_services(const broker::Consumers& consumers) try {
+    const auto grow_pool = [this](std::size_t count) { add_service_connections(count); };
+    if (retention_.emplace(runtime_, consumers).has_work()) grow_pool(1);
+    key_upkeep_.clear();
+    std::map<std::string, std::shared_ptr<broker::SharedKeyUpkeep>> upkeep_by_table;
+    for (const auto& consumer : consumers) {
+        if (!consumer->config().table.has(Role::unique_key)) continue;
+        auto& shared = upkeep_by_table[consumer->config().table.name()];
+        if (!shared) shared = std::make_shared<broker::SharedKeyUpkeep>();
+        key_upkeep_.emplace_back(runtime_, broker::key_upkeep(*consumer, shared));
+    }
+    if (!key_upkeep_.empty()) grow_pool(1);
+    schedules_.open(
+        runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_,
+        [this](std::string_view table) {
+            const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+            return agent == agents_.end() || agent->has_control_tables();
+        });
+    std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
+    for (const auto& consumer : consumers) {
+        if (options_.use_control_tables)
+            by_table[consumer->config().table.name()].push_back(consumer.get());
+        if (!consumer->config().policies.shortest_timeout()) continue;
+        timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {
+            return supervisor.check_timeouts(now);
+        });
+    }
+    for (auto& [name, subscribers] : by_table) try {
+            agents_.emplace_back(runtime_, std::move(subscribers), grow_pool);
+        } catch (const Error& error) {
+            throw error.at(name, "");
+        }
+} catch (...) {
+    agents_.clear();
+    timeouts_.clear();
+    key_upkeep_.clear();
+    throw;
+}
+
+// If the services do not end soon, aborts all calls to the database, so call it after everything
+// else that uses the database has stopped.
+void BrokerCore::stop_services() {
+    const auto deadline = runtime::Time::clock::now() + std::chrono::seconds(1);
+    std::vector<std::future<void>> signed_off;
+    for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
+    for (auto* service : component_->services()) service->request_stop();
+    bool ended = retention_->service().wait(deadline);
+    for (const auto& service : key_upkeep_) ended = ended && service.wait(deadline);
+    for (const auto* service : component_->services()) ended = ended && service->wait(deadline);
+    for (const auto& one : signed_off)
+        ended = ended && one.wait_until(deadline) == std::future_status::ready;
+    if (!ended) database_->set_shutdown_deadline(deadline);
+    database_->close();
+    for (auto& agent : agents_) agent.stop();
+    retention_->service().stop();
+    for (auto& service : key_upkeep_) service.stop();
+    for (auto* service : component_->services()) service->stop();
+    for (auto& runner : schedules_.runners()) runner.service().stop();
+}
+
+void BrokerCore::run() {
+    const broker::SignalGuard guard(stop_requested_.descriptor());
+    start();
+    stop_requested_.wait();
+    stop();
+}
+
+void BrokerCore::stop() {
+    if (!claim::CallbackScope::active()) return stop_and_wait();
+    stopper_.start();
+}
+
+void BrokerCore::stop_and_wait() {
+    if (started_ && std::ranges::any_of(consumers_, &consume::Consumer::is_worker_thread))
+        throw Error(
+            ErrorCode::invalid_config,
+            "a handler cannot call stop(), which waits for handlers: call request_stop(), or "
+            "stop() from another thread");
+    const std::lock_guard stopping(stop_mutex_);
+    {
+        const std::lock_guard lock(mutex_);
+        const bool running = state_ == State::running;
+        state_ = running ? State::stopping : State::stopped;
+        if (!running) return close_inboxes();
+    }
+    request_stop();
+    for (auto& agent : agents_) agent.announce_shutdown();
+    retention_->service().request_stop();
+    for (auto& service : key_upkeep_) service.request_stop();
+    for (auto& runner : schedules_.runners()) runner.service().request_stop();
+    for (const auto& consumer : consumers_) consumer->stop_scheduling();
+    options_.observer->on({.kind = Event::Kind::stopping});
+    const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
+    database_->set_shutdown_deadline(deadline + release_timeout);
+    for (const auto& consumer : consumers_) consumer->interrupt_handlers();
+    for (const auto& consumer : consumers_) consumer->release_unstarted();
+    std::size_t released = 0;
+    for (const auto& consumer : consumers_) {
+        if (!consumer->wait_for_jobs(deadline))
+            released += consumer->release_running(deadline + release_timeout);
+    }
+    bool claims_pending = false;
+    for (const auto& consumer : consumers_)
+        claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
+    for (const auto& consumer : consumers_)
+        consumer->wait_for_settlements(deadline + release_timeout);
+    for (const auto& consumer : consumers_) consumer->admission().flush(deadline + release_timeout);
+    if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
+    router_->stop();
+    notifier_->finish();
+    stop_services();
+    close_inboxes();
+    state_ = State::stopped;
+    options_.observer->on({.kind = Event::Kind::stopped, .count = released});
+}
+
+// Also ends the waits of receivers for a start that will not come.
+void BrokerCore::close_inboxes() {
+    for (const auto& config : subscriptions_) {
+        if (config.options->inbox) config.options->inbox->close();
+    }
+}
+
+void BrokerCore::wake(std::string_view table, std::string_view queue) {
+    if (started_) router_->wake(table, queue); // every subscription claims at startup anyway
+}
+
+void BrokerCore::wake() {
+    if (!started_) return;
+    for (const auto& consumer : consumers_) consumer->wake();
+}
+
+// Consumers are checked one by one, so a handler may push a job to one that was already checked.
+// The second pass confirms that none was woken in the meantime.
+bool BrokerCore::is_quiet() const {
+    std::vector<consume::Consumer::WakeEpoch> first;
+    for (const auto& consumer : consumers_) {
+        const auto since = consumer->quiet_epoch();
+        if (!since) return false;
+        first.push_back(*since);
+    }
+    component_->catch_up();
+    return std::ranges::equal(consumers_, first, [](const auto& consumer, auto since) {
+        return consumer->quiet_epoch() == since;
+    });
+}
+
+Health BrokerCore::health() const {
+    Health health{.state = state_};
+    if (const auto* pool = database_->pool())
+        health.pool = {pool->size(), pool->in_use(), pool->waiting()};
+    auto& problems = health.problems;
+    health.live = health.state != Health::State::stopped;
+    if (health.state != Health::State::running)
+        problems.push_back(fmt::format("the broker is {}", to_string(health.state)));
+    if (!started_) return health;
+    std::vector<consume::Consumer::Status> consumers;
+    for (const auto& consumer : consumers_) consumers.push_back(consumer->status());
+    std::map<std::string_view, std::size_t> stuck_by_pool;
+    for (const auto& status : consumers)
+        stuck_by_pool[status.health.worker_pool] += status.stuck_workers;
+    for (const auto& status : consumers) {
+        const auto& one = health.subscriptions.emplace_back(status.health);
+        if (status.blocked ||
+            (status.pool_size > 0 && stuck_by_pool[one.worker_pool] >= status.pool_size)) {
+            health.live = false;
+            problems.push_back(
+                fmt::format("{} is blocked by stuck jobs: restart the process", one.subscription));
+        }
+        if (!one.error.empty())
+            problems.push_back(fmt::format("{} cannot claim: {}", one.subscription, one.error));
+        if (!one.settlement_error.empty())
+            problems.push_back(
+                fmt::format("{} cannot settle: {}", one.subscription, one.settlement_error));
+        if (!one.destination_error.empty())
+            problems.push_back(
+                fmt::format("{} cannot publish: {}", one.subscription, one.destination_error));
+    }
+    for (const auto& agent : agents_) {
+        if (const auto error = agent.error(); !error.empty())
+            problems.push_back(fmt::format("cannot check for pauses: {}", error));
+    }
+    health.ready = problems.empty();
+    return health;
+}
+
+// The component may be about to revive dead jobs, which wakes their subscriptions.
+void BrokerCore::stop_if_drained() noexcept {
+    const auto all_drained = [this] {
+        return std::ranges::all_of(consumers_, [](const auto& one) {
+            return !one->config().options->drain || one->drained();
+        });
+    };
+    if (!all_drained()) return;
+    static_cast<void>(claim::failure_of([this] { component_->catch_up(); }));
+    if (all_drained()) request_stop();
+}
+
+} // namespace rowq::detail

@@ -1,0 +1,141 @@
+// The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
+#pragma once
+
+#include "engine/broker/broker_schedules.hpp"
+#include "engine/broker/retention.hpp"
+#include "engine/broker/table_agent.hpp"
+#include "engine/broker/wake_router.hpp"
+#include "engine/claim/settle/group_commit_settler.hpp"
+#include "engine/consume/consumer.hpp"
+#include "engine/control/registry.hpp"
+#include "engine/notify/notifier.hpp"
+#include "foundation/runtime/service.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/fork.hpp"
+
+#include <rowq/broker.hpp>
+
+#include <atomic>
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail {
+
+namespace broker {
+
+// A feature that is built on the core, which knows it only through this interface.
+class Component {
+public:
+    virtual ~Component() = default;
+    // Called when a subscription is checked or started.
+    [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
+    [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
+    // The broker starts these with its own, and stops them after the last settlement.
+    [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
+    // Does the services' work on the calling thread.
+    virtual void catch_up() = 0;
+};
+
+} // namespace broker
+
+class BrokerCore {
+public:
+    BrokerCore(std::string_view url, const BrokerConfig& options);
+    ~BrokerCore();
+    BrokerCore(const BrokerCore&) = delete;
+    BrokerCore& operator=(const BrokerCore&) = delete;
+
+    void add(consume::SubscriptionConfig config);
+    void declare(TableSpec table, Schedule schedule);
+    void check();
+    void start();
+    void run();
+    void stop();
+    void request_stop() noexcept { stop_requested_.set(); }
+    void wake(std::string_view table, std::string_view queue);
+    void wake(); // wakes all subscriptions
+    [[nodiscard]] bool has_started() const noexcept { return started_; }
+    // Whether there was a moment during the call when no job was due or in flight.
+    [[nodiscard]] bool is_quiet() const;
+    [[nodiscard]] Health health() const;
+
+    [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
+
+    // For Broker::run_job(). The first two are for the time before start(), consumers() for after.
+    [[nodiscard]] std::deque<consume::SubscriptionConfig> subscriptions();
+    void keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer);
+    [[nodiscard]] const broker::Consumers& consumers() const noexcept { return consumers_; }
+    [[nodiscard]] const EventFd& stop_requested() const noexcept { return stop_requested_; }
+
+    // For the component. set_component() must be the first call.
+    void set_component(std::unique_ptr<broker::Component> component) {
+        component_ = std::move(component);
+    }
+    [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
+    [[nodiscard]] bool has_control_tables(std::string_view table) const; // after start()
+    void add_service_connections(std::size_t count);
+
+    // Resources that publishers share with the broker.
+    [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
+    [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
+        return options_.clock;
+    }
+    [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
+        return notifier_;
+    }
+    [[nodiscard]] const auto& observer() const noexcept { return options_.observer; }
+    [[nodiscard]] const auto& middleware() const noexcept { return options_.middleware; }
+
+private:
+    using State = Health::State;
+
+    [[nodiscard]] std::unique_ptr<consume::Consumer> open(
+        consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+        consume::SharedPools& pools);
+    [[nodiscard]] broker::Consumers open_all(consume::SharedPools& pools);
+    void open_services(const broker::Consumers& consumers);
+    void stop_services();
+    void add_connections(std::size_t count);
+    void stop_and_wait();
+    void close_inboxes();
+    void stop_if_drained() noexcept;
+
+    db::OwningProcess process_;
+    const runtime::Runtime runtime_;
+    BrokerConfig options_;
+    std::shared_ptr<db::Database> database_; // shared with pushes in progress
+    std::shared_ptr<notify::Notifier> notifier_;
+    EventFd stop_requested_; // also set by the signal handler
+    std::unique_ptr<claim::DisconnectMonitor> monitor_;
+    std::unique_ptr<claim::Settler> settler_;
+    ThreadPool threads_;
+    std::atomic<std::size_t> idle_workers_ = 0;
+    std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
+    std::map<std::string, std::shared_ptr<query::ShardMap>> shard_maps_; // by table
+    std::atomic<std::size_t> connections_ = 0; // the automatic size of the pool
+    std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
+    std::mutex mutex_;      // guards the members below
+    std::atomic<State> state_ = State::starting; // health() reads it without the mutex
+    std::atomic<bool> started_{false};           // consumers_ is complete
+    std::deque<consume::SubscriptionConfig> subscriptions_;
+    broker::Consumers consumers_;                                    // never changed once started
+    std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
+    std::optional<broker::WakeRouter> router_;                       // set before started_
+    std::list<broker::TableAgent> agents_;                           // set before started_
+    broker::BrokerSchedules schedules_;
+    std::list<runtime::Service> timeouts_, key_upkeep_;
+    std::optional<broker::Retention> retention_;
+    std::unique_ptr<broker::Component> component_;
+    runtime::Service stopper_; // performs a stop() that a callback asked for
+};
+
+} // namespace rowq::detail

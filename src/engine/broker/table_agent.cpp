@@ -1,0 +1,485 @@
+#include "engine/broker/table_agent.hpp"
+
+#include "engine/control/heartbeat.hpp"
+#include "engine/control/job_canceller.hpp"
+#include "engine/control/registration.hpp"
+#include "foundation/base/uuid.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "foundation/base/worker_name.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/dialect.hpp"
+#include "storage/sql/text.hpp"
+
+#include <rowq/broker.hpp>
+#include <rowq/version.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace rowq::detail::broker {
+
+using namespace std::chrono_literals;
+
+// How often to look for control tables that do not exist yet.
+constexpr std::chrono::seconds search_interval{3};
+
+bool QueueNames::match(const std::string& queue, const std::string& name) {
+    if (name == queue) return true;
+    if (Collation().folded(name) != Collation().folded(queue)) return false;
+    if (!collation_) collation_ = read_collation();
+    return collation_->folded(name) == collation_->folded(queue);
+}
+
+QueueNames::Collation QueueNames::read_collation() const {
+    const auto probe = sql::dialect_for(database_.kind()).queue_collation(table_);
+    if (!probe) return {false, false};
+    const auto row = query::run_in(database_, limits_)(query::bind(*probe, {}));
+    return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
+}
+
+std::string QueueNames::Collation::folded(std::string_view name) const {
+    if (ignores_trailing_spaces) name = name.substr(0, name.find_last_not_of(' ') + 1);
+    return ignores_case ? sql::lower(name) : std::string(name);
+}
+
+LimitAgent::LimitAgent(
+    std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names)
+    : consumers_(consumers),
+      names_(names),
+      store_(consumers.front()->queue().database, consumers.front()->queue().table.name(), limits) {
+}
+
+// The tables of limits are newer than the others, so they may be missing or lack privileges.
+control::Directives LimitAgent::read_with_directives(control::SharedState& shared, Time now) {
+    if (!available_ && now >= next_search_) {
+        const auto access = store_.locate();
+        available_ = access == control::TableAccess::readable;
+        if (access == control::TableAccess::denied) warn_about_privileges();
+        next_search_ = now + search_interval;
+    }
+    if (!available_) {
+        set_problems(
+            {{"limits_unreadable",
+              "cannot read rowq_limits, and so ignores new limits: run \"rowq migrate\", or " +
+                  store_.grants()}});
+        return shared.directives();
+    }
+    bool denied = false;
+    try {
+        auto directives = shared.directives(store_.statements().get());
+        apply(directives.limits);
+        return directives;
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
+        denied = error.cause() == ErrorCause::permission_denied;
+    }
+    available_ = false;
+    auto directives = shared.directives();
+    if (denied) warn_about_privileges();
+    return directives;
+}
+
+void LimitAgent::warn_about_privileges() {
+    if (std::exchange(warned_, true)) return;
+    consumers_.front()->reporter().warn(
+        "the database user may not read rowq's limits, so this process ignores new ones: " +
+        store_.grants());
+}
+
+void LimitAgent::apply(std::span<const Limit> limits) {
+    problem_.reset();
+    std::vector<WorkerProblem> problems;
+    for (auto* consumer : consumers_) {
+        const auto& queue = consumer->queue();
+        const auto selected = admission::select_limits(queue, limits, [&](const std::string& name) {
+            return names_.match(consumer->config().queue, name);
+        });
+        if (selected.stop_all()) {
+            problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
+            problems.push_back({"limit_unenforceable", selected.problem, consumer->config().queue});
+        }
+        for (const auto& name : selected.closed_queues)
+            problems.push_back({"limit_unenforceable", selected.problem, name});
+        if (!consumer->set_limits(selected, store_.statements())) continue;
+        if (!selected.closed_queues.empty())
+            consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
+        if (std::ranges::none_of(selected.all, &Limit::per_partition_key) || !queue.key_plans)
+            continue;
+        if (queue.table.fair()) continue; // that warns at startup
+        if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
+            consumer->reporter().warn(advice);
+    }
+    set_problems(std::move(problems));
+}
+
+void LimitAgent::set_problems(std::vector<WorkerProblem> problems) {
+    const std::lock_guard lock(problems_mutex_);
+    problems_ = std::move(problems);
+}
+
+std::vector<WorkerProblem> LimitAgent::problems() const {
+    const std::lock_guard lock(problems_mutex_);
+    return problems_;
+}
+
+void LimitAgent::check_enforceable() const {
+    if (problem_) throw Error(*problem_);
+}
+
+namespace {
+
+constexpr std::chrono::minutes pruning_interval{1};
+
+// One for each of the agent's five services, and one for the table's schedules.
+constexpr std::size_t agent_connections = 6;
+
+// The statements give up soon, to free their connections and to try again on other ones.
+db::RunOptions agent_limits(const db::Database& database) {
+    auto limits = database.lock_limits(500ms);
+    limits.response = std::min(limits.response, 5'000ms);
+    return limits;
+}
+
+const consume::Consumer& with_queue_column(const std::vector<consume::Consumer*>& consumers) {
+    const auto found = std::ranges::find_if(
+        consumers, [](const auto* one) { return one->config().table.has(Role::queue); });
+    return found == consumers.end() ? *consumers.front() : **found;
+}
+
+using consume::as_wall_time;
+
+void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
+    constexpr std::size_t max_running = 1'000, max_undecodable = 100;
+    const auto& table = consumer.queue().table;
+    const auto status = consumer.status();
+    WorkerSubscription described{
+        .queue = consumer.config().queue,
+        .all_queues = consumer.config().table.all_groups(),
+        .workers = status.health.workers,
+        .busy = status.health.busy,
+        .paused = status.health.paused,
+        .order = table.ordering(),
+        .dead_letter = consumer.queue().dead_letter,
+        .filter = consumer.config().options->custom.where,
+        .error = status.health.error,
+        .undecodable = status.skipped,
+        .fair = table.fair(),
+        .worker_pool = status.health.worker_pool,
+        .kinds = table.claimed_kinds(),
+        .where = consumer.config().table.condition(),
+        .outcomes = consumer.reporter().outcomes(),
+        .batch_wait = consumer.config().options->batch_wait};
+    for (const auto& started : status.started) {
+        const auto& job = consume::as_job(started);
+        if (!job.ran() || job.lost()) continue;
+        const auto& queue = described.all_queues ? job.content.queue : described.queue;
+        described.running.push_back(
+            {job.id(), queue, as_wall_time(job.started_at()), job.stuck(), job.progress()});
+    }
+    std::ranges::sort(described.running, {}, &RunningJob::started_at);
+    if (described.running.size() > max_running) described.running.resize(max_running);
+    if (described.undecodable.size() > max_undecodable)
+        described.undecodable.resize(max_undecodable);
+    for (auto problem : status.problems) {
+        if (!described.all_queues) problem.queue = described.queue;
+        worker.problems.push_back(std::move(problem));
+    }
+    worker.subscriptions.push_back(std::move(described));
+}
+
+} // namespace
+
+TableAgent::TableAgent(
+    const runtime::Runtime& runtime, std::vector<consume::Consumer*> consumers,
+    std::function<void(std::size_t)> add_connections)
+    : consumers_(std::move(consumers)),
+      probe_(with_queue_column(consumers_)),
+      statement_limits_(agent_limits(queue_.database)),
+      add_connections_(std::move(add_connections)),
+      identity_{
+          .id = format_uuid(as_chars(generate_uuid())),
+          .name = worker_name(),
+          .version = std::string(version()),
+          .started_at = as_wall_time(started_at_)},
+      reading_(
+          runtime,
+          [this](Time now) {
+              read_directives(now);
+              return next_tick(0ms);
+          },
+          {control::sync_interval, control::sync_interval}),
+      interrupting_(runtime, [this](Time now) { return interrupt_cancelled_jobs(now); }),
+      completing_(
+          runtime,
+          [this](Time) {
+              attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
+              return runtime::never;
+          }),
+      heartbeats_(
+          runtime,
+          [this](Time now) {
+              const auto send = [&](const auto& tables) { send_heartbeat(tables, now); };
+              return attempt("write a heartbeat", send) ? next_tick(300ms) : runtime::never;
+          }),
+      pruning_(runtime, [this](Time now) { return prune(now); }),
+      signing_off_(runtime, [this](Time now) {
+          for (auto* service : {&completing_, &heartbeats_}) service->stop();
+          attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
+          attempt("write a heartbeat", [&](const auto& tables) {
+              collect_counters();
+              tables.sign_off(identity_.id, unreported_);
+              report_runs(tables, now);
+          });
+          for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
+          signed_off_.set_value();
+          return runtime::never;
+      }) {
+    for (auto* consumer : consumers_) consumer->supervisor().watch(requests_);
+    read_directives(started_at_);
+    limits_.check_enforceable();
+}
+
+// All but reading_ wait for a wake-up, which comes when there are control tables.
+void TableAgent::start() {
+    reading_.start(next_tick(0ms));
+    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_})
+        service->start(runtime::never);
+}
+
+std::future<void> TableAgent::sign_off() {
+    for (auto* service : {&reading_, &interrupting_, &pruning_}) service->request_stop();
+    auto done = signed_off_.get_future();
+    signing_off_.start();
+    return done;
+}
+
+// The services wake each other, so all of them stop before any is destroyed.
+void TableAgent::stop() noexcept {
+    for (auto* service :
+         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_})
+        service->stop();
+}
+
+TableAgent::Time TableAgent::next_tick(std::chrono::milliseconds phase) const {
+    const auto now = Time::clock::now();
+    const auto since_last =
+        (now - started_at_ + control::sync_interval - phase) % control::sync_interval;
+    return now + (control::sync_interval - since_last);
+}
+
+void TableAgent::read_directives(Time now) try {
+    if (start_ != Start::done && waits_for_restore()) return;
+    if (!available_ && now >= next_search_) {
+        // Reading reports a missing privilege.
+        available_ = shared_.locate() != control::TableAccess::missing;
+        next_search_ = now + search_interval;
+    }
+    if (!available_) return;
+    auto directives = limits_.read_with_directives(shared_, now);
+    const bool has_requests = !directives.requests.empty();
+    requests_->store(std::move(directives.requests), now);
+    if (!has_control_tables()) {
+        if (add_connections_) std::exchange(add_connections_, nullptr)(agent_connections);
+        requests_->set_tables(std::make_shared<const control::SharedState>(shared_));
+        heartbeats_.wake();
+        pruning_.wake(next_tick(600ms));
+    }
+    interrupting_.wake(has_requests ? now : now + control::max_request_age);
+    if (has_requests) completing_.wake();
+    apply(directives);
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+    available_ = false;
+    requests_->set_tables(nullptr);
+    if (error.cause() == ErrorCause::permission_denied) {
+        if (!has_directives_) apply({}); // ends a wait for a restore
+        return warn_once(
+            "read", fmt::format(
+                        "the database user may not read rowq's control tables, so this process "
+                        "ignores pause, resume and cancel: {}",
+                        shared_.grants()));
+    }
+    warn_once(
+        "find", fmt::format(
+                    "a control table is missing, so this process keeps to the pauses and limits "
+                    "that it last read: unless a dump is being restored, run \"{}\"",
+                    control::command_for("migrate", table_name())));
+}
+
+// A process that has just started has no earlier directives to keep to.
+bool TableAgent::waits_for_restore() {
+    const auto problem = shared_.incomplete_table(start_ == Start::waiting);
+    start_ = problem.empty() ? Start::done : Start::waiting;
+    if (problem.empty()) return false;
+    warn_once(
+        "start", fmt::format(
+                     "the control table {}, so this process cannot know its pauses and limits, "
+                     "and starts no job: finish restoring the dump, or run \"{}\"",
+                     problem, control::command_for("migrate", table_name())));
+    for (auto* consumer : consumers_) consumer->set_paused(true);
+    return true;
+}
+
+void TableAgent::apply(const control::Directives& directives) {
+    Names paused;
+    for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
+    for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
+    for (auto* consumer : consumers_) {
+        const auto& config = consumer->config();
+        consumer->set_paused(
+            is_paused(config.queue, paused), config.table.all_groups() ? paused : Names());
+    }
+    has_directives_ = true;
+}
+
+bool TableAgent::is_paused(const std::string& queue, const Names& paused) {
+    if (paused.contains("") || paused.contains(queue)) return true;
+    return std::ranges::any_of(
+        paused, [&](const auto& name) { return queue_names_.match(queue, name); });
+}
+
+// Sends a statement only if the reading of the directives is late.
+TableAgent::Time TableAgent::interrupt_cancelled_jobs(Time now) {
+    const bool watches = attempt("read the cancel requests", [&](const auto&) {
+        requests_->refresh(now - control::max_request_age);
+        if (requests_->known()->empty()) return;
+        completing_.wake();
+        for (auto* consumer : consumers_) consumer->supervisor().interrupt_cancelled();
+    });
+    if (!watches) return runtime::never;
+    const Time stale_at = std::min(now, requests_->read_at()) + control::max_request_age;
+    return stale_at > now ? stale_at : now + control::max_request_age;
+}
+
+// Takes the requests in turn, so that those that keep failing do not starve the others, and limits
+// the time, because thousands may wait for jobs in flight.
+void TableAgent::complete_requests(const control::SharedState& tables) {
+    const auto deadline = Time::clock::now() + 250ms;
+    const auto requests = requests_->known();
+    for (auto left = requests->size(); left > 0 && Time::clock::now() < deadline; --left)
+        complete((*requests)[next_request_++ % requests->size()], tables);
+}
+
+// Only a subscription to the job's queue knows how its jobs are claimed, so a request for an
+// unfinished job of another queue is left to that queue's workers.
+void TableAgent::complete(
+    const control::CancelRequest& request, const control::SharedState& tables) {
+    const auto canceller_of = [&](const consume::Consumer& consumer, sql::CancelEffect effect) {
+        return control::QueueCanceller(
+            consumer.queue(), consumer.config().table, effect, consumer.config().effects,
+            statement_limits_);
+    };
+    const auto now = queue_.clock.now();
+    const auto job = canceller_of(probe_, sql::CancelEffect::discard)
+                         ->look(request.job, request.fingerprint, now);
+    const consume::Consumer* owner = nullptr;
+    for (const auto* consumer : consumers_) {
+        const auto& config = consumer->config();
+        if (!sql::supports_effect(config.table, request.effect)) continue;
+        if (config.queue.empty() ? owner == nullptr
+                                 : job_queue_names_.match(config.queue, job.queue))
+            owner = consumer;
+    }
+    const bool removes = request.effect == sql::CancelEffect::remove;
+    if (job.result == CancelResult::not_found || (job.result == CancelResult::finished && !removes))
+        return tables.remove_request(request.id);
+    if (job.result == CancelResult::finished) owner = &probe_;
+    if (owner == nullptr) return;
+    canceller_of(*owner, request.effect)->complete(request, tables, now);
+}
+
+// Sends one if its interval has passed, jobs are running or the status has changed.
+void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
+    constexpr std::size_t max_problems = 100;
+    const bool is_due = now >= next_heartbeat_;
+    if (is_due) attempt("check for row-level security", [&](const auto&) { read_row_security(); });
+    WorkerInfo worker = identity_;
+    worker.stopping = stopping_;
+    worker.problems = limits_.problems();
+    if (!row_security_.empty()) worker.problems.push_back({"row_security", row_security_});
+    for (const auto* consumer : consumers_) add_subscription(worker, *consumer);
+    if (worker.problems.size() > max_problems) worker.problems.resize(max_problems);
+    worker.heartbeat_at = worker.started_at; // a fixed time, to compare statuses
+    auto status = control::encode_status(worker);
+    const bool runs_jobs = std::ranges::any_of(
+        worker.subscriptions, [](const auto& one) { return !one.running.empty(); });
+    if (!is_due && !runs_jobs && status == last_status_) return;
+
+    worker.heartbeat_at = as_wall_time(Time::clock::now());
+    if (is_due) collect_counters();
+    try {
+        tables.report(worker, unreported_);
+    } catch (const Error& error) {
+        if (error.outcome_unknown()) unreported_.clear(); // rather than count them twice
+        throw;
+    }
+    unreported_.clear();
+    last_status_ = std::move(status);
+    // The margin keeps it from missing its tick.
+    if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
+    if (is_due) report_runs(tables, now);
+}
+
+// Attempts are rare while the table is unavailable, because each puts an error in the server's log.
+void TableAgent::report_runs(const control::SharedState& tables, Time now) {
+    std::map<std::string, control::RunsByKind> by_queue;
+    for (auto* consumer : consumers_) {
+        for (const auto& [kind, runs] : consumer->reporter().take_runs())
+            by_queue[consumer->config().queue][kind] += runs;
+    }
+    if (now >= next_run_report_ && !tables.add_runs(by_queue)) next_run_report_ = now + 1min;
+}
+
+// A policy causes no error, and can be enabled at any time.
+void TableAgent::read_row_security() {
+    const auto select = queue_.dialect.row_security(queue_.table);
+    if (!select) return;
+    const auto found = query::run_in(queue_.database, statement_limits_)(query::bind(*select, {}));
+    row_security_ = found.rows() == 0 ? "" : as_text(found.at(0, 0)).value_or("");
+}
+
+void TableAgent::collect_counters() {
+    for (auto* consumer : consumers_) {
+        const auto counted = consumer->reporter().take_counters();
+        if (counted != control::Counters{}) unreported_[consumer->config().queue] += counted;
+    }
+}
+
+TableAgent::Time TableAgent::prune(Time now) {
+    if (!has_control_tables()) return runtime::never;
+    if (now < next_pruning_) return next_pruning_;
+    next_pruning_ = now + pruning_interval;
+    attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
+    attempt("delete the old usage of limits", [&](const auto&) {
+        control::LimitStore store(queue_.database, table_name(), statement_limits_);
+        if (store.locate() == control::TableAccess::readable) store.prune_usage();
+    });
+    return next_pruning_;
+}
+
+// Claims report outages and table locks, so this stays silent about them.
+bool TableAgent::attempt(
+    std::string_view action, const std::function<void(const control::SharedState&)>& work) {
+    const auto tables = requests_->tables();
+    if (!tables) return false;
+    try {
+        work(*tables);
+    } catch (const Error& error) {
+        if (control::is_outage(error)) return true;
+        const auto hint =
+            error.cause() == ErrorCause::permission_denied ? "; " + tables->grants() : "";
+        warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
+    }
+    return true;
+}
+
+void TableAgent::warn_once(std::string_view action, const std::string& text) {
+    std::unique_lock lock(warned_mutex_);
+    if (!warned_.insert(action).second) return;
+    lock.unlock();
+    consumers_.front()->reporter().warn(text);
+}
+
+} // namespace rowq::detail::broker

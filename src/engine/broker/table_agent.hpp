@@ -1,0 +1,186 @@
+// Connects a broker's subscriptions to one table with that table's control tables.
+#pragma once
+
+#include "engine/consume/consumer.hpp"
+#include "engine/control/cancel_requests.hpp"
+#include "engine/control/limit_store.hpp"
+#include "engine/control/shared_state.hpp"
+#include "foundation/runtime/service.hpp"
+#include "model/table/description.hpp"
+#include "storage/db/database.hpp"
+
+#include <atomic>
+#include <functional>
+#include <future>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq::detail::broker {
+
+// Compares queue names as a table's queue column does.
+// A pause or limit must match a queue's name as claims do, which on MySQL often ignores case and
+// trailing spaces. Not thread safe.
+class QueueNames {
+public:
+    // `database` and `table` must outlive this object.
+    QueueNames(db::Database& database, const TableSpec& table, db::RunOptions limits)
+        : database_(database), table_(table), limits_(limits) {}
+
+    // Asks the database once, when two names first differ only in those ways. Throws Error if that
+    // fails.
+    [[nodiscard]] bool match(const std::string& queue, const std::string& name);
+
+private:
+    // How the column compares names, as far as ASCII goes. The default is the most lenient.
+    struct Collation {
+        bool ignores_case = true;
+        bool ignores_trailing_spaces = true;
+        [[nodiscard]] std::string folded(std::string_view name) const;
+    };
+
+    [[nodiscard]] Collation read_collation() const;
+
+    db::Database& database_;
+    const TableSpec& table_;
+    const db::RunOptions limits_;
+    std::optional<Collation> collation_;
+};
+
+// Passes the limits in the control tables to a broker's subscriptions to one table.
+// Limits fail closed: if they can no longer be read, the last known ones stay. Not thread safe.
+class LimitAgent {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    // `consumers` is not empty, and outlives the agent.
+    LimitAgent(
+        std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names);
+
+    // Reads the directives, and in the same round trip the limits, which it applies. Throws what
+    // SharedState::directives() throws.
+    [[nodiscard]] control::Directives read_with_directives(control::SharedState& shared, Time now);
+    // Throws `invalid_config` if a subscription cannot enforce one of its limits.
+    void check_enforceable() const;
+    [[nodiscard]] std::vector<WorkerProblem> problems() const; // thread safe
+
+private:
+    void apply(std::span<const Limit> limits);
+    void warn_about_privileges();
+    void set_problems(std::vector<WorkerProblem> problems);
+
+    std::span<consume::Consumer* const> consumers_;
+    QueueNames& names_;
+    control::LimitStore store_;
+    bool available_ = false;
+    bool warned_ = false;
+    Time next_search_{};
+    std::optional<Error> problem_;
+    mutable std::mutex problems_mutex_;
+    std::vector<WorkerProblem> problems_;
+};
+
+// Runs five services, so that a statement or an observer that blocks one delays no other. They read
+// the directives, interrupt cancelled jobs, complete the cancel requests for jobs that no worker
+// holds, send heartbeats, and prune. Each has its own members; they share only thread-safe ones.
+class TableAgent {
+public:
+    using Time = runtime::Time;
+
+    // Applies the current directives, so that no paused or cancelled job starts. Throws Error if
+    // they cannot be read, or if a subscription cannot enforce one of its limits.
+    //
+    // `consumers` is not empty, and they outlive the agent. `add_connections` is called once there
+    // are control tables, with the number of connections that the services can occupy.
+    TableAgent(
+        const runtime::Runtime& runtime, std::vector<consume::Consumer*> consumers,
+        std::function<void(std::size_t)> add_connections);
+    ~TableAgent() { stop(); }
+    TableAgent(const TableAgent&) = delete;
+    TableAgent& operator=(const TableAgent&) = delete;
+
+    [[nodiscard]] const std::string& table_name() const noexcept { return queue_.table.name(); }
+    [[nodiscard]] bool has_control_tables() const { return requests_->tables() != nullptr; }
+    // Why the directives could not be read the last time; empty if they could.
+    [[nodiscard]] std::string error() const { return reading_.error(); }
+
+    void start();
+    void announce_shutdown() noexcept { stopping_ = true; }
+    // Stops the services, removes the heartbeat and writes the last counters, in the background.
+    [[nodiscard]] std::future<void> sign_off();
+    void stop() noexcept;
+
+private:
+    using Names = std::set<std::string, std::less<>>;
+
+    // While there are no control tables, looks for them at a lower rate. The previous directives
+    // stay in effect whenever they cannot be read.
+    void read_directives(Time now);
+    // Pauses the consumers and returns true while the control tables look half restored.
+    [[nodiscard]] bool waits_for_restore();
+    void apply(const control::Directives& directives);
+    [[nodiscard]] bool is_paused(const std::string& queue, const Names& paused);
+    [[nodiscard]] Time interrupt_cancelled_jobs(Time now);
+    void complete_requests(const control::SharedState& tables);
+    void complete(const control::CancelRequest& request, const control::SharedState& tables);
+    void send_heartbeat(const control::SharedState& tables, Time now);
+    void collect_counters();
+    void read_row_security();
+    void report_runs(const control::SharedState& tables, Time now);
+    [[nodiscard]] Time prune(Time now);
+
+    // The next of the times that are `phase` after the start and whole intervals apart. Different
+    // phases let the services take turns on one connection.
+    [[nodiscard]] Time next_tick(std::chrono::milliseconds phase) const;
+    // Runs `work` if there are control tables, and returns whether there are. Reports its error,
+    // once for each `action`.
+    bool attempt(
+        std::string_view action, const std::function<void(const control::SharedState&)>& work);
+    void warn_once(std::string_view action, const std::string& text);
+
+    const std::vector<consume::Consumer*> consumers_;
+    const claim::Queue& queue_ = consumers_.front()->queue();
+    const consume::Consumer& probe_; // one whose description has the queue column, if any has
+    const db::RunOptions statement_limits_;
+    const std::shared_ptr<control::CancelRequests> requests_ =
+        std::make_shared<control::CancelRequests>();
+    Time started_at_ = Time::clock::now();
+    std::atomic<bool> stopping_ = false;
+    std::mutex warned_mutex_;
+    std::set<std::string_view> warned_;
+
+    // For reading_.
+    std::function<void(std::size_t)> add_connections_;
+    control::SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
+    QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
+    LimitAgent limits_{consumers_, statement_limits_, queue_names_};
+    bool available_ = false;
+    bool has_directives_ = false;
+    enum class Start : std::uint8_t { unchecked, waiting, done };
+    Start start_ = Start::unchecked;
+    Time next_search_{};
+
+    // For completing_.
+    QueueNames job_queue_names_ = queue_names_;
+    std::size_t next_request_ = 0;
+
+    // For heartbeats_.
+    const WorkerInfo identity_;
+    std::string last_status_; // of the last heartbeat, without its times
+    control::CountersByQueue unreported_;
+    Time next_run_report_ = {};
+    Time next_heartbeat_{};
+    std::string row_security_; // the policies that restrict this process, if any
+
+    // For pruning_.
+    Time next_pruning_{};
+
+    std::promise<void> signed_off_;
+    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, signing_off_;
+};
+
+} // namespace rowq::detail::broker

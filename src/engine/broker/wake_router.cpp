@@ -1,0 +1,117 @@
+// Chooses between notifications and polling, and finds the consumers that a wake-up concerns.
+#include "engine/broker/wake_router.hpp"
+
+#include "engine/notify/notifier.hpp"
+#include "storage/db/fork.hpp"
+
+#include <rowq/broker.hpp>
+
+#include <algorithm>
+
+namespace rowq::detail {
+
+namespace {
+
+// Publishing through one broker also wakes the others in this process. A broker on another database
+// may be woken needlessly, which costs one claim.
+struct ActiveRouters {
+    std::mutex mutex;
+    std::vector<const broker::WakeRouter*> routers;
+};
+
+} // namespace
+
+void wake_process(std::string_view table, std::string_view queue) {
+    auto& active = db::process_local<ActiveRouters>();
+    const std::lock_guard lock(active.mutex);
+    for (const auto* router : active.routers) router->wake(table, queue);
+}
+
+namespace broker {
+
+WakeRouter::WakeRouter(
+    runtime::Runtime runtime, db::Database& database, Observer& observer,
+    const Consumers& consumers)
+    : runtime_(std::move(runtime)),
+      database_(database),
+      observer_(observer),
+      consumers_(consumers) {
+    for (const auto& consumer : consumers_)
+        queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
+}
+
+void WakeRouter::listen() {
+    if (consumers_.empty()) return;
+    {
+        auto& active = db::process_local<ActiveRouters>();
+        const std::lock_guard lock(active.mutex);
+        active.routers.push_back(this);
+    }
+    if (!sql::dialect_for(database_.kind()).notify()) return watch_changes();
+    if (database_.server().shares_sessions) return fall_back_to_polling(notify::poll_only_warning);
+    if (!database_.server().notifies) return fall_back_to_polling({});
+    std::set<std::string> channels;
+    auto interval = std::chrono::milliseconds::max();
+    for (const auto& consumer : consumers_) {
+        channels.insert(notify::channel_of(consumer->config().table.name()));
+        interval = std::min(interval, consumer->config().options->poll_interval);
+    }
+    const auto report = [this](const Error& error) {
+        observer_.on({.kind = Event::Kind::error, .text = error.what(), .error = &error});
+    };
+    listener_ = std::make_unique<notify::Listener>(
+        runtime_, database_, channels, interval,
+        notify::Listener::Callbacks{
+            .wake = [this](auto channel, auto queue) { wake_channel(channel, queue); },
+            .lost = report,
+            .poll_only = [this] { fall_back_to_polling(notify::poll_only_warning); }});
+}
+
+void WakeRouter::watch_changes() try {
+    changes_ = database_.watch_commits();
+    if (!changes_) fall_back_to_polling({});
+} catch (const Error& error) {
+    fall_back_to_polling(error.what());
+}
+
+void WakeRouter::fall_back_to_polling(std::string_view warning) const {
+    if (!warning.empty()) observer_.on({.kind = Event::Kind::warning, .text = warning});
+    for (const auto& consumer : consumers_) consumer->enable_adaptive_polling();
+}
+
+void WakeRouter::start_polling() {
+    poller_ = std::make_unique<IdlePoller>(
+        runtime_, database_, observer_, consumers_, std::move(changes_));
+}
+
+void WakeRouter::stop() {
+    poller_.reset();
+    listener_.reset();
+    auto& active = db::process_local<ActiveRouters>();
+    const std::lock_guard lock(active.mutex);
+    std::erase(active.routers, this);
+}
+
+void WakeRouter::wake_channel(std::string_view channel, std::string_view queue) const {
+    std::set<std::string_view> tables; // same-named tables in different schemas share a channel
+    for (const auto& consumer : consumers_) {
+        if (notify::channel_of(consumer->config().table.name()) == channel)
+            tables.insert(consumer->config().table.name());
+    }
+    for (const auto table : tables) wake(table, queue);
+}
+
+void WakeRouter::wake(std::string_view table, std::string_view queue) const {
+    const std::pair<std::string_view, std::string_view> all(table, ""), first(table, queue);
+    if (const auto found = queues_.find(all); found != queues_.end() && !queue.empty())
+        found->second->wake();
+    for (auto found = queues_.lower_bound(first); found != queues_.end(); ++found) {
+        if (found->first.first != table) return;
+        if (!queue.empty() && found->first.second != queue) return;
+        found->second->wake();
+    }
+}
+
+} // namespace broker
+
+} // namespace rowq::detail

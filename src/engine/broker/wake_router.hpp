@@ -1,0 +1,47 @@
+// Wakes a broker's consumers when jobs may have become due.
+#pragma once
+
+#include "engine/broker/idle_poller.hpp"
+#include "engine/notify/listener.hpp"
+
+#include <map>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace rowq::detail::broker {
+
+// Wake-ups come from publishers in this process, from the Listener and from the IdlePoller.
+class WakeRouter {
+public:
+    WakeRouter(
+        runtime::Runtime runtime, db::Database& database, Observer& observer,
+        const Consumers& consumers);
+    ~WakeRouter() { stop(); }
+
+    // Call in this order. Listen before the first claim, so that a job inserted in between is not
+    // missed. stop() must follow listen(), even if that throws.
+    void listen();
+    void start_polling();
+    void stop();
+
+    // An empty `queue` means all queues of the table. Thread safe.
+    void wake(std::string_view table, std::string_view queue) const;
+
+private:
+    void watch_changes();
+    void fall_back_to_polling(std::string_view warning) const;
+    void wake_channel(std::string_view channel, std::string_view queue) const;
+
+    const runtime::Runtime runtime_;
+    db::Database& database_;
+    Observer& observer_;
+    const Consumers& consumers_;
+    // The consumers by table and queue name.
+    std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
+    std::unique_ptr<db::CommitWatcher> changes_; // moved to poller_ by start_polling()
+    std::unique_ptr<IdlePoller> poller_;
+    std::unique_ptr<notify::Listener> listener_;
+};
+
+} // namespace rowq::detail::broker

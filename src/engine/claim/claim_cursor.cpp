@@ -1,0 +1,169 @@
+#include "engine/claim/claim_cursor.hpp"
+
+#include "foundation/base/value_conversions.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+// The pause between probes while a few jobs arrive behind the cursor, and none seems to be missing.
+constexpr std::chrono::seconds routine_probe_pause{1};
+// Scans may also be slow because of the network or the disk, so bloat is looked for only this often.
+constexpr std::chrono::seconds bloat_check_pause{5};
+
+} // namespace
+
+ClaimCursor::Start ClaimCursor::begin(Time now) {
+    Start start{.at = now, .rescan = row_rescan_};
+    if (!row_ || (!bloated_ && streak_ < min_streak)) return start;
+    const bool wanted = now >= next_rescan_ || (rescan_requested_ && now >= no_rescan_until_);
+    if (wanted && !rescanning_ && !bloated_) {
+        rescanning_ = true;
+        rescan_requested_ = false;
+        return {.at = now, .rescan = ++rescans_, .is_rescan = true};
+    }
+    start.after = row_;
+    start.is_probed = bloated_;
+    start.seeks_job = bloated_ && (std::exchange(rescan_requested_, false) || streak_ == 0);
+    return start;
+}
+
+void ClaimCursor::finish(const Start& start, Cursor last, bool full, Time now) {
+    const auto took = now - start.at;
+    if (!start.after) slow_scans_ = took > slow ? slow_scans_ + 1 : 0;
+    if (!start.after && slow_scans_ >= min_streak) want_probe(bloat_check_pause);
+    if (start.is_rescan) {
+        rescanning_ = false;
+        next_rescan_ =
+            now + std::max<Time::duration>(4 * took, use_ == Use::if_slow ? slow : interval);
+        no_rescan_until_ = took > interval ? next_rescan_ : now;
+    }
+    if (bloated_ && last)
+        want_probe(++finds_since_probe_ < min_streak ? routine_probe_pause : interval);
+    if (start.seeks_job && !last) want_probe(interval);
+
+    // A claim that predates a rescan could move the cursor past the rows that the rescan discovered.
+    if (start.rescan < row_rescan_) return;
+    if (!full || (use_ == Use::if_slow && slow_scans_ == 0))
+        streak_ = 0;
+    else
+        streak_ = took > slow ? min_streak : std::min(streak_ + 1, min_streak);
+    if (last) row_ = std::move(last);
+    row_rescan_ = start.rescan;
+}
+
+void ClaimCursor::request_rescan() noexcept {
+    rescan_requested_ = true;
+    if (bloated_) want_probe(routine_probe_pause);
+}
+
+void ClaimCursor::want_probe(Time::duration pause) noexcept {
+    probe_pause_ = std::min(pause, probe_pause_.value_or(pause));
+}
+
+ClaimCursor::Time ClaimCursor::next_probe() const noexcept {
+    return probe_pause_ ? probed_at_ + std::max(*probe_pause_, 4 * probe_time_) : Time::max();
+}
+
+void ClaimCursor::begin_probe() noexcept {
+    probe_pause_.reset();
+    finds_since_probe_ = 0;
+}
+
+// Only an integer id has a predecessor to start after. With other ids, one claim starts at the head.
+bool ClaimCursor::finish_probe(Cursor first, bool bloated, Time began, Time now) {
+    probed_at_ = now;
+    probe_time_ = now - began;
+    const bool was_bloated = std::exchange(bloated_, bloated);
+    if (!bloated || !first) return was_bloated && !bloated;
+    row_ = std::move(first);
+    if (auto* id = std::get_if<std::int64_t>(&row_->id); id != nullptr && *id > 0)
+        --*id;
+    else
+        row_.reset();
+    row_rescan_ = ++rescans_;
+    streak_ = min_streak;
+    return true;
+}
+
+SharedClaimCursor::SharedClaimCursor(
+    const Queue& queue, ClaimCursor::Use use, const runtime::Runtime& runtime,
+    std::function<void()> on_due)
+    : queue_(queue),
+      enabled_(use != ClaimCursor::Use::never),
+      on_due_(std::move(on_due)),
+      state_(use),
+      probing_(runtime, [this](Time now) { return probe(now); }) {}
+
+SharedClaimCursor::Scan::Scan(SharedClaimCursor& cursor, const Scope& scope)
+    : cursor_(cursor.enabled_ && !scope.key ? &cursor : nullptr), scope_(scope) {
+    if (cursor_ == nullptr) return;
+    const std::lock_guard lock(cursor.mutex_);
+    start_ = cursor.state_.begin(Time::clock::now());
+}
+
+void SharedClaimCursor::Scan::finish(Cursor last, bool full, Time reached) noexcept {
+    auto* const cursor = std::exchange(cursor_, nullptr);
+    if (cursor == nullptr) return;
+    const std::lock_guard lock(cursor->mutex_);
+    cursor->state_.finish(start_, std::move(last), full, reached);
+    cursor->schedule_probe();
+}
+
+void SharedClaimCursor::request_rescan() noexcept {
+    const std::lock_guard lock(mutex_);
+    state_.request_rescan();
+    schedule_probe();
+}
+
+void SharedClaimCursor::schedule_probe() noexcept {
+    if (state_.next_probe() >= scheduled_) return;
+    scheduled_ = state_.next_probe();
+    // A running broker has its timer thread, so this cannot fail.
+    if (enabled_ && queue_.plan.probe && on_due_) probing_.start(scheduled_);
+}
+
+// Reads more than one job, because the first ones may be in flight, with the bloat behind them.
+SharedClaimCursor::Time SharedClaimCursor::probe(Time now) {
+    constexpr std::int64_t jobs = 200, many_entries = 20'000;
+    std::unique_lock lock(mutex_);
+    if (state_.next_probe() > now) return scheduled_ = state_.next_probe();
+    state_.begin_probe();
+    lock.unlock();
+    Cursor first;
+    bool bloated = false;
+    try {
+        const auto& plan = queue_.plan.probe.value();
+        auto inputs = queue_.inputs();
+        inputs.limit = jobs;
+        std::vector calls{query::bind(plan.first_due, inputs)};
+        if (plan.entries_read)
+            calls = {
+                query::bind(*plan.entries_read, {}), calls[0], query::bind(*plan.entries_read, {})};
+        const auto work = [&](db::Transaction& transaction) {
+            now = Time::clock::now(); // without the wait for a connection
+            return transaction.finish(calls);
+        };
+        const auto results = queue_.database.transact(work, claim_limits);
+        const auto& due = results[plan.entries_read ? 1 : 0];
+        if (due.rows() > 0) first = query::position_of(plan.first_due, due, 0);
+        const auto entries = [&](std::size_t i) {
+            return as_integer(results[i].at(0, 0)).value_or(0);
+        };
+        bloated = plan.entries_read ? entries(2) - entries(0) >= many_entries
+                                    : Time::clock::now() - now > ClaimCursor::interval;
+    } catch (const std::exception&) {
+        first.reset(); // claims search the head again, and report the error if it persists
+    }
+    lock.lock();
+    const bool is_due = state_.finish_probe(std::move(first), bloated, now, Time::clock::now());
+    const Time next = scheduled_ = state_.next_probe();
+    lock.unlock();
+    if (is_due) on_due_();
+    return next;
+}
+
+} // namespace rowq::detail::claim

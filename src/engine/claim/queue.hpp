@@ -1,0 +1,165 @@
+// The queue that a subscription reads: its table, settings and statements.
+#pragma once
+
+#include "engine/claim/table_lock_gate.hpp"
+#include "model/table/description.hpp"
+#include "storage/db/conflict_retry.hpp"
+#include "storage/db/database.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/query/shard_map.hpp"
+#include "storage/sql/dialect.hpp"
+
+#include <rowq/clock.hpp>
+#include <rowq/error.hpp>
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::claim {
+
+using query::ClaimedRow;
+using query::Inputs;
+using query::Position;
+using query::read_claimed;
+using query::RunCall;
+
+using RunCalls = std::function<db::Results(std::span<const db::Call>)>; // in one round trip
+using ErrorCallback = std::function<void(const Error&)>;
+using Cursor = std::optional<Position>; // start after this position; empty: at the head
+// The one partition key that a claim reads, as the database returned it; it may be Null. Empty: the
+// claim reads the whole queue.
+using KeyFilter = std::optional<Value>;
+
+// Appends the calls of one claim, which starts after `inputs.cursor` if that is set. The last call
+// returns the claimed rows.
+using ClaimCalls = SmallVector<db::Call, 5>;
+inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const Inputs& inputs) {
+    for (const auto& statement : claim.setup) calls.push_back(query::bind(statement, inputs));
+    const auto& last =
+        inputs.cursor != nullptr && claim.after_cursor ? *claim.after_cursor : claim.from_head;
+    calls.push_back(query::bind(last, inputs));
+}
+
+// Which of a queue's due jobs one claim may take. The default is all of them, in shard 0. Lists
+// are encoded by Dialect::list_of(), and an empty string stands for an empty list.
+struct Scope {
+    KeyFilter key = {}; // needs Queue::key_plans
+    Shard shard = 0;
+    std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
+    std::string excluded_keys = {};       // needs TableSpec::excludes_keys()
+    std::vector<Id> excluded_groups = {}; // needs TableSpec::all_groups()
+    std::string chosen_ids = {};          // the only candidates, if TableSpec::has_custom_claim()
+    // The earliest end of the subscription's own leases. A claim takes over only leases that ended
+    // earlier, so that it never claims a job that the subscription still holds.
+    Timestamp oldest_lease = Timestamp::max();
+};
+
+// Claims leave the pool's last connection to settlements and renewals. They skip locked rows, so
+// the lock timeout applies to table locks.
+inline constexpr db::RunOptions claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
+
+class SchemaTracker;
+class TopologyGuard;
+
+// Does not change after startup, and may be read on any thread. The gate, the schema tracker and the
+// topology guard synchronize themselves.
+struct Queue {
+    db::Database& database;
+    const sql::Dialect& dialect;
+    const Clock& clock;
+    TableSpec table;
+    std::string name; // empty: the subscription reads the whole table
+    std::string dead_letter;
+    std::chrono::milliseconds lease;
+    std::size_t batch; // maximum number of jobs per handler call
+    sql::QueuePlan plan;
+    // Shared by all of the broker's subscriptions to this table.
+    std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
+    std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
+    std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
+    std::shared_ptr<query::ShardMap> shards = std::make_shared<query::ShardMap>(database, table);
+    std::size_t claim_cost = 1; // how many times more jobs a claim needs to be worth its overhead
+    bool handler_takes_tx = false;
+    std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
+    std::map<std::string, int> key_weights = {}; // see Subscription::fair()
+
+    // The plan for claims of `key`. Plan is the alternative that `plan.claim` holds.
+    template <class Plan>
+    [[nodiscard]] const Plan& claim_plan(const KeyFilter& key) const {
+        if (!key) return std::get<Plan>(plan.claim);
+        const auto& plans = key_plans.value();
+        return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
+    }
+
+    // Like the methods of Database, for work in one shard; see ShardMap::run(). Writes are retried
+    // after a conflict.
+    db::Results transact(
+        Shard shard, const db::RunOptions& options, const db::Database::Work& work) const {
+        return shards->run(shard, options, [&](const db::RunOptions& adapted) {
+            return db::retry_on_conflict(
+                database, [&] { return database.transact(work, adapted); });
+        });
+    }
+    [[nodiscard]] db::Results read(
+        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        return shards->run(
+            shard, options, [&](auto adapted) { return database.read(calls, adapted); });
+    }
+    db::Results write(
+        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
+        if (calls.empty()) return {};
+        return transact(shard, options, [&](db::Transaction& in) { return in.finish(calls); });
+    }
+
+    // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
+    // precision, because settlements compare it with the stored value.
+    [[nodiscard]] Timestamp lease_expiry(Timestamp begin) const {
+        return table.time(Role::locked_until).round_up(begin + lease);
+    }
+
+    // Returns when a job that is delayed now will be due, at the precision of due_at.
+    [[nodiscard]] Timestamp due_time(std::chrono::microseconds delay) const {
+        const Timestamp now = clock.now();
+        return delay.count() > 0 ? table.time(Role::due_at).round_up(now + delay) : now;
+    }
+
+    [[nodiscard]] db::RunOptions limits() const { return {.isolation = table.isolation()}; }
+
+    // The name of a job's FIFO group.
+    [[nodiscard]] const std::string& group_of(const Content& job) const {
+        return table.ordered_by_key() ? job.partition_key.value() : job.queue;
+    }
+
+    // The subscription's name in errors and logs.
+    [[nodiscard]] const std::string& subscription() const noexcept {
+        return name.empty() ? table.name() : name;
+    }
+
+    [[nodiscard]] Inputs inputs(const Scope& scope = {}) const {
+        Inputs inputs;
+        inputs.queue = name;
+        inputs.subscription_queue = name;
+        inputs.now = clock.now();
+        inputs.destination = dead_letter;
+        if (scope.key) inputs.key = *scope.key;
+        inputs.shard = scope.shard;
+        inputs.excluded = scope.excluded_jobs;
+        inputs.partition_keys = scope.excluded_keys;
+        if (!scope.excluded_groups.empty())
+            inputs.held_groups = dialect.list_of(scope.excluded_groups);
+        inputs.chosen_ids = scope.chosen_ids;
+        inputs.oldest_lease = scope.oldest_lease;
+        return inputs;
+    }
+
+    [[nodiscard]] Error located(const Error& error, std::optional<Id> row = std::nullopt) const {
+        return error.at(table.name(), subscription(), std::move(row));
+    }
+};
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,91 @@
+#include "engine/consume/claimer.hpp"
+
+#include "engine/claim/session_claim.hpp"
+#include "foundation/base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::consume {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+std::size_t size_in_bytes(const Content& content) {
+    std::size_t size = size_of(content.payload) + content.headers.size();
+    for (const auto& value : content.row) size += size_of(value);
+    return size;
+}
+
+} // namespace
+
+Claimer::Claimer(
+    const SubscriptionConfig& config, const claim::Queue& queue, admission::Admission& admission,
+    DeliveryHistory& history, JobSupervisor& supervisor, ClaimErrors& errors, Reporter& reporter,
+    const std::shared_ptr<Completer>& completer, std::stop_token shutdown)
+    : config_(config),
+      admission_(admission),
+      delivery_history_(history),
+      supervisor_(supervisor),
+      claim_errors_(errors),
+      reporter_(reporter),
+      completer_handle_(completer),
+      shutdown_(std::move(shutdown)),
+      batch_wait_(queue, config.options->batch_wait) {}
+
+bool Claimer::prepare(Scheduler::Claim& claim, const JobIndex& in_flight, Time now) {
+    if (batch_wait_.enabled()) batch_wait_.set_in_flight(in_flight.ids());
+    return delivery_history_.update_exclusions(now, claim.exclusions);
+}
+
+Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
+    if (const auto& check = config_.options->readiness_check) check();
+    const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
+    const Time sent = Time::clock::now();
+    const admission::Admission::Request request{
+        claim.limit, shutdown_, threshold, std::move(claim.exclusions), claim.max_wait};
+    auto claimed = settlement != nullptr
+                       ? admission_.settle_and_claim(std::move(*settlement), request)
+                       : batch_wait_.claim(admission_, request);
+    if (!claimed) return Scheduler::ClaimFailure::not_sent;
+    claim_errors_.claim_succeeded();
+    auto result = make_jobs(*claimed);
+    if (claim.isolated && !result.jobs.empty() && result.jobs.front()->lease_expired())
+        reporter_.warn(fmt::format(
+            "job {} may have crashed its last worker, so this process starts no other job beside it",
+            rowq::to_string(result.jobs.front()->id())));
+    if (!result.jobs.empty() && !shutdown_.stop_requested())
+        reporter_.report(
+            {.kind = Event::Kind::claimed,
+             .count = result.jobs.size(),
+             .claim_time = std::chrono::duration_cast<Job::Duration>(Time::clock::now() - sent)});
+    return result;
+} catch (...) {
+    return claim_errors_.claim_failed(reporter_.to_error(std::current_exception(), "claim"));
+}
+
+Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed) {
+    Scheduler::ClaimResult result{
+        .full = claimed.full, .blocked = claimed.blocked, .rescan_at = claimed.rescan_at};
+    for (auto& held : claimed.rows) {
+        result.bytes += size_in_bytes(held->content);
+        auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        if (config_.attach) job->attach(config_.attach(job->content, false));
+        result.jobs.push_back(std::move(job));
+    }
+    // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
+    for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {
+        const Job& job = as_job(result.jobs[i]);
+        if (claim::failure_of([&] { static_cast<void>(supervisor_.is_named_now(job)); })) break;
+        if (auto* attachment = job.attachment())
+            static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
+    }
+    for (auto& held : claimed.rejected) {
+        const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        if (claimed.evaded_scope) delivery_history_.delay(*job, 1s);
+        result.rejected.push_back(job);
+    }
+    return result;
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,508 @@
+// The worker loop of a subscription, and its shutdown.
+#include "engine/consume/consumer.hpp"
+
+#include "engine/consume/inbox.hpp"
+#include "engine/consume/scheduler_setup.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// A subscription with a shorter poll interval polls by itself: the IdlePoller is too imprecise.
+constexpr auto min_shared_poll_interval = 500ms;
+
+} // namespace
+
+Consumer::Consumer(
+    const SubscriptionConfig& config, claim::Queue queue, BrokerContext context,
+    std::shared_ptr<SharedPool> pool)
+    : config_(config),
+      context_(std::move(context)),
+      queue_(std::move(queue)),
+      claim_errors_(
+          *queue_.gate, {.error = [this](const Error& error) { report_unless_stopping(error); },
+                         .warning = [this](std::string_view text) { reporter_.warn(text); }}),
+      claims_(claim::make_claims(
+          {queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks()})),
+      admission_(queue_, *claims_, context_.runtime, pool != nullptr, claim_callbacks().error),
+      delivery_history_(queue_, !queue_.table.attempt_limits().empty(), reporter_),
+      policy_(queue_, config, delivery_history_, supervisor_, reporter_, shutdown_.get_token()),
+      completer_(
+          queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),
+      pool_(std::move(pool)),
+      scheduler_(
+          scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
+      workers_(
+          {.max_workers = worker_count(*config.options),
+           .polls_itself = config.options->drain || inbox_ != nullptr ||
+                           claimer_.waits_for_batches() || config.options->readiness_check ||
+                           config.options->poll_interval < min_shared_poll_interval},
+          context_.threads, context_.idle_workers, [this] { work(); }) {
+    const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
+    completer_unused_ = unused->get_future();
+    completer_handle_.reset(&completer_, [unused](Completer*) { unused->set_value(); });
+    const std::lock_guard lock(mutex_);
+    if (pool_) pool_->add(scheduler_, workers_, config.options->pool_share);
+}
+
+Consumer::~Consumer() {
+    join();
+    claims_.reset(); // first, because its callbacks use the other members
+}
+
+claim::ClaimCallbacks Consumer::claim_callbacks() {
+    return {
+        .renewed =
+            [this](std::size_t count) {
+                reporter_.report({.kind = Event::Kind::renewed, .count = count});
+            },
+        .lost = [this](const Id& id) { on_lost(id); },
+        .ended =
+            [this](const Id& id) {
+                reporter_.report(
+                    {.kind = Event::Kind::warning,
+                     .job_id = &id,
+                     .text = fmt::format(
+                         "the lease of job {} expired before it could be renewed; it may run twice",
+                         rowq::to_string(id))});
+            },
+        .error = [this](const Error& error) { reporter_.report_error(error); },
+        .warning =
+            [this](const Id& id, std::string_view text) {
+                reporter_.report({.kind = Event::Kind::warning, .job_id = &id, .text = text});
+            },
+        .due =
+            [this] {
+                const std::lock_guard lock(mutex_);
+                if (scheduler_.stopping()) return;
+                scheduler_.wake();
+                dispatch(Time::clock::now());
+            }};
+}
+
+void Consumer::start() {
+    if (inbox_ != nullptr) inbox_->open(*this);
+    const std::lock_guard lock(mutex_);
+    if (workers_.size() == 0) workers_.start_worker(); // a wake-up may have started one already
+}
+
+void Consumer::wait_for_first_claim(std::chrono::milliseconds timeout) {
+    Lock lock(mutex_);
+    changed_.wait_for(lock, timeout, [&] { return has_claimed_ || scheduler_.stopping(); });
+}
+
+// A worker exits with the lock held, so a wake-up either reaches it or sees that it is gone.
+void Consumer::work() {
+    current_ = this;
+    Lock lock(mutex_);
+    std::optional<Time> idle_since;
+    for (;;) {
+        const Time now = Time::clock::now();
+        if (!idle_since) idle_since = now;
+        rebalance(now);
+        auto action = scheduler_.next(now);
+        if (std::holds_alternative<Scheduler::Exit>(action)) break;
+        if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
+            signal_receivers(now);
+            if (workers_.wait(lock, wait->until, *idle_since)) continue;
+            break;
+        }
+        dispatch(now); // wake or start another worker if more work remains
+        if (auto* run = std::get_if<Scheduler::Run>(&action)) {
+            run_task(lock, std::move(run->jobs));
+            idle_since.reset();
+        } else if (auto* claim = std::get_if<Scheduler::Claim>(&action)) {
+            prepare_claim(*claim, now);
+            lock.unlock();
+            auto reply = claimer_.send(*claim, nullptr);
+            lock.lock();
+            finish_claim(lock, *claim, std::move(reply));
+        } else {
+            lock.unlock();
+            completer_.release(std::get<Scheduler::Release>(action).jobs);
+            lock.lock();
+        }
+    }
+    workers_.worker_exited();
+    changed_.notify_all();
+    current_ = nullptr;
+}
+
+void Consumer::run_task(Lock& lock, JobList jobs) {
+    lock.unlock();
+    auto [handler_time, chained] = runner_.run(jobs);
+    std::optional<Claimer::Reply> reply;
+    if (chained) reply = claimer_.send(chained->claim, &chained->settlement);
+    lock.lock();
+    scheduler_.task_finished(jobs, handler_time);
+    if (chained) finish_claim(lock, chained->claim, std::move(*reply));
+}
+
+void Consumer::receive(std::size_t max, Time deadline) {
+    Lock lock(mutex_);
+    for (Time now = Time::clock::now();; now = Time::clock::now()) {
+        if (const auto jobs = scheduler_.pull(max, now); !jobs.empty()) {
+            dispatch(now); // the next claim need not wait for the decoding
+            lock.unlock();
+            const std::size_t kept = runner_.hand_over(jobs);
+            lock.lock();
+            scheduler_.handed_over(jobs);
+            if (kept > 0) return;
+        } else if (now >= deadline || scheduler_.stopping() || scheduler_.drained()) {
+            scheduler_.leave_demand(max);
+            return dispatch(now);
+        } else {
+            scheduler_.add_demand(max);
+            dispatch(now);
+            receivable_.wait_until(lock, std::min(deadline, scheduler_.next_start_time()));
+            scheduler_.remove_demand(max);
+        }
+    }
+}
+
+// The descriptor is also readable while there is no demand, because only a call can create that.
+void Consumer::signal_receivers(Time now) noexcept {
+    if (inbox_ == nullptr) return;
+    const bool returns =
+        scheduler_.next_start_time() <= now || scheduler_.stopping() || scheduler_.drained();
+    if (returns) receivable_.notify_all();
+    const bool readable = returns || scheduler_.demand() == 0;
+    if (readable == std::exchange(inbox_is_readable_, readable)) return;
+    if (readable)
+        inbox_->readable.set();
+    else
+        inbox_->readable.clear();
+}
+
+void Consumer::set_suspended(bool suspended) {
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    admission_.set_suspended(suspended);
+    scheduler_.set_terms(admission_.terms(now));
+    dispatch(now);
+}
+
+bool Consumer::has_ended() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.stopping() || scheduler_.drained();
+}
+
+void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
+    if (claimer_.prepare(claim, scheduler_.jobs(), now)) claims_->wake();
+}
+
+void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply) {
+    const Time now = Time::clock::now();
+    if (!std::exchange(has_claimed_, true)) changed_.notify_all();
+    auto* result = std::get_if<Scheduler::ClaimResult>(&reply);
+    if (result == nullptr)
+        return scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
+    const bool found_jobs = !result->jobs.empty() || !result->rejected.empty();
+    scheduler_.claim_succeeded(claim, std::move(*result), now);
+    scheduler_.set_terms(admission_.terms(now));
+    scheduler_.pacer().poll_by(delivery_history_.next_expiry());
+    workers_.keep_timer(admission_.limited() && scheduler_.rescan_pending());
+    if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
+
+    const bool idle = scheduler_.idle();
+    const auto epoch = scheduler_.pacer().epoch();
+    rebalance(now); // other queues need not wait for the inspection
+    lock.unlock();
+    inspect_queue(idle, epoch);
+    lock.lock();
+}
+
+// After a claim finds nothing, reports rows with invalid ids. If no job was in flight either
+// (`idle`), also emits the idle event and checks whether a drain is complete.
+void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
+    if (idle) reporter_.report({.kind = Event::Kind::idle});
+    const auto scope = delivery_history_.scope();
+    inspector_.inspect(scope);
+    if (!idle || !config_.options->drain || !inspector_.is_drained(scope)) return;
+    Lock lock(mutex_);
+    if (!scheduler_.mark_drained(epoch)) return;
+    signal_receivers(Time::clock::now());
+    lock.unlock();
+    context_.on_drained();
+} catch (...) {
+    report_unless_stopping(reporter_.to_error(std::current_exception(), "inspecting the queue"));
+}
+
+void Consumer::report_unless_stopping(const Error& error) const {
+    if (!shutdown_.stop_requested()) reporter_.report_error(error);
+}
+
+void Consumer::dispatch(Time now) noexcept {
+    rebalance(now);
+    signal_receivers(now);
+    if (scheduler_.stopping())
+        changed_.notify_all();
+    else
+        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.occupied_workers());
+}
+
+void Consumer::unlock_and_release(Lock& lock) noexcept {
+    if (!scheduler_.jobs().has_releases()) return lock.unlock();
+    const auto jobs = scheduler_.take_releases();
+    lock.unlock();
+    completer_.release(jobs);
+}
+
+Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.job_settling(job, now);
+    Advice advice;
+    advice.flush_now = caller != Completer::Caller::continues &&
+                       (config_.options->sync_settle || !scheduler_.expects_settlements());
+    if (caller != Completer::Caller::worker || scheduler_.isolating(now))
+        dispatch(now);
+    else if (job.decision().outcome && !config_.options->readiness_check) // it may stop the claim
+        advice.chained_claim = scheduler_.chain_claim(now);
+    if (advice.chained_claim) prepare_claim(*advice.chained_claim, now);
+    return advice;
+}
+
+void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept {
+    const Decision& decision = job.decision();
+    if (committed && decision.outcome == dead_letter() && !queue_.dead_letter.empty()) {
+        if (config_.table.moves_dead_letters_to_queue())
+            context_.wake(config_.table.name(), queue_.dead_letter);
+        else
+            context_.wake(queue_.dead_letter, "");
+    }
+    if (committed && decision.outcome == dead_letter()) inspector_.job_died(job.content);
+    Lock lock(mutex_);
+    const Time now = Time::clock::now();
+    // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
+    admission_.finish(job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost());
+    scheduler_.job_done(job, feedback, now);
+    // Do not wake up to reclaim a released job that one of our handlers is still running.
+    const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
+                                            : !scheduler_.jobs().find_started(job.id());
+    const bool frees_group = job.leave_group() && queue_.table.all_groups();
+    if (due_again || frees_group) wake_locked(true);
+    dispatch(now);
+    unlock_and_release(lock);
+}
+
+// Reports a lost claim and frees the job's connection now, since its handler may run for hours.
+void Consumer::on_lost(const Id& id) {
+    reporter_.report({.kind = Event::Kind::lost, .job_id = &id});
+    Lock lock(mutex_);
+    const auto job = scheduler_.jobs().find_started(id);
+    lock.unlock(); // closing a connection can block
+    if (job && job->lost()) as_job(job).free_connection();
+}
+
+void Consumer::wake() {
+    const std::lock_guard lock(mutex_);
+    wake_locked(true);
+    dispatch(Time::clock::now());
+}
+
+// `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
+void Consumer::wake_locked(bool may_be_early) {
+    if (may_be_early && queue_.table.has(Role::due_at) &&
+        queue_.dialect.capabilities().has_own_clock)
+        scheduler_.pacer().expect_clock_skew();
+    claims_->wake();
+    scheduler_.wake();
+}
+
+void Consumer::enable_adaptive_polling() {
+    const std::lock_guard lock(mutex_);
+    scheduler_.pacer().enable_adaptive_polling();
+}
+
+void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {
+    Lock lock(mutex_);
+    const bool was_paused = admission_.paused();
+    if (!admission_.set_pauses(paused, groups)) return;
+    const Time now = Time::clock::now();
+    scheduler_.set_terms(admission_.terms(now));
+    if (!paused) wake_locked(false);
+    if (has_claimed_ || paused != was_paused)
+        dispatch(now); // or the broker may not have started yet
+    unlock_and_release(lock);
+    if (paused == was_paused) return;
+    if (paused)
+        reporter_.report({.kind = Event::Kind::paused, .text = "paused until \"rowq resume\""});
+    else
+        reporter_.report({.kind = Event::Kind::resumed, .text = "resumed"});
+}
+
+bool Consumer::set_limits(
+    const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
+    Lock lock(mutex_);
+    if (!admission_.set_limits(limits, sql)) return false;
+    scheduler_.set_terms(admission_.terms(Time::clock::now()));
+    for (const auto& job : scheduler_.jobs().started())
+        admission_.adopt(as_job(job).content, as_job(job).signal());
+    if (has_claimed_) dispatch(Time::clock::now()); // or the broker may not have started yet
+    unlock_and_release(lock);
+    return true;
+}
+
+Consumer::Status Consumer::status() const {
+    Status status{
+        {queue_.table.name(), queue_.subscription(), config_.options->workers},
+        {},
+        delivery_history_.skipped()};
+    auto& health = status.health;
+    health.settlement_error = delivery_history_.settlement_error();
+    if (const auto& read = config_.options->destination_error) health.destination_error = read();
+    if (!health.destination_error.empty())
+        status.problems.push_back({"destination_unavailable", health.destination_error});
+    constexpr std::size_t max_jobs = 50;
+    for (const auto& [id, error] : delivery_history_.rejections(max_jobs))
+        status.problems.push_back({"settlement_rejected", error, {}, id});
+    for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
+        status.problems.push_back({"claim_rejected", error, {}, id});
+    const std::lock_guard lock(mutex_);
+    status.started = scheduler_.jobs().started();
+    health.busy = inbox_ == nullptr ? health.workers - scheduler_.startable_tasks()
+                                    : status.started.size() / config_.max_running();
+    health.in_flight = scheduler_.jobs().size();
+    health.stuck = static_cast<std::size_t>(
+        std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
+    status.blocked = health.stuck > 0 && health.stuck == status.started.size() &&
+                     (health.busy == health.workers || config_.reads_one_fifo_group());
+    if (pool_) {
+        health.worker_pool = config_.options->worker_pool.value().name;
+        health.busy =
+            health.workers - std::min(scheduler_.startable_tasks(), pool_->free_workers());
+        status.pool_size = pool_->size();
+        if (health.stuck == status.started.size() && health.stuck > 0)
+            status.stuck_workers = scheduler_.busy_workers();
+    }
+    health.paused = admission_.paused();
+    // A consumer that cannot claim now would keep an old error indefinitely.
+    if (!health.paused && health.busy < health.workers) health.error = claim_errors_.current();
+    return status;
+}
+
+JobList Consumer::started_jobs() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.jobs().started();
+}
+
+bool Consumer::drained() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.drained();
+}
+
+std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
+    const std::lock_guard lock(mutex_);
+    if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || scheduler_.rescan_pending() ||
+        delivery_history_.has_delayed())
+        return std::nullopt;
+    return scheduler_.pacer().epoch();
+}
+
+// Requests no poll from the broker while a worker is idle or claiming: that worker polls itself.
+std::optional<Consumer::PollRequest> Consumer::poll_request() const {
+    const std::lock_guard lock(mutex_);
+    const Time due = scheduler_.next_claim_time(Time::clock::now());
+    if (due == Time::max() || !workers_.lacks_free_worker(scheduler_.busy_workers()))
+        return std::nullopt;
+    return PollRequest{due, scheduler_.pacer().epoch()};
+}
+
+void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
+    if (!jobs_are_due) claim_errors_.poll_found_nothing();
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    const Time expiry = delivery_history_.next_expiry();
+    if (jobs_are_due || expiry <= now) {
+        wake_locked(false);
+    } else if (workers_.lacks_free_worker(scheduler_.busy_workers())) {
+        scheduler_.poll_found_nothing(epoch, now);
+        scheduler_.pacer().poll_by(expiry);
+    }
+    dispatch(now);
+}
+
+void Consumer::poll_failed(const Error& error) {
+    claim_errors_.poll_failed(error);
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    if (error.cause() == ErrorCause::read_only) scheduler_.pacer().shorten_backoff();
+    scheduler_.poll_failed(now);
+    dispatch(now);
+}
+
+void Consumer::release_stale() {
+    Lock lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.release_stale(now);
+    if (rebalance(now) || scheduler_.next_start_time() <= now || inbox_ != nullptr) dispatch(now);
+    unlock_and_release(lock);
+}
+
+void Consumer::stop_scheduling() {
+    const std::lock_guard lock(mutex_);
+    scheduler_.stop();
+    signal_receivers(Time::clock::now());
+    workers_.wake_all();
+    changed_.notify_all();
+}
+
+void Consumer::interrupt_handlers() {
+    if (!shutdown_.request_stop()) return;
+    for (const auto& job : started_jobs()) as_job(job).signal().request_stop();
+}
+
+void Consumer::release_unstarted() {
+    Lock lock(mutex_);
+    unlock_and_release(lock);
+}
+
+bool Consumer::wait_for_jobs(Time deadline) {
+    Lock lock(mutex_);
+    return changed_.wait_until(lock, deadline, [&] { return scheduler_.has_no_work(); });
+}
+
+std::size_t Consumer::release_running(Time deadline) {
+    return completer_.revoke(started_jobs(), deadline);
+}
+
+// Waits for claims in progress, which a table lock may block. Closing the connection undoes a
+// server's row lock, so that gets only 1 s. A lease or a counted attempt would stay in its row.
+bool Consumer::wait_for_claims(Time deadline) {
+    if (queue_.table.strategy() == ClaimStrategy::row_lock && !claims_->prefetches())
+        deadline = std::min(deadline, Time::clock::now() + 1s);
+    Lock lock(mutex_);
+    return changed_.wait_until(lock, deadline, [&] { return scheduler_.pending_claims() == 0; });
+}
+
+void Consumer::wait_for_settlements(Time deadline) {
+    Lock lock(mutex_);
+    changed_.wait_until(
+        lock, deadline, [&] { return scheduler_.jobs().count(DeliveryPhase::settling) == 0; });
+}
+
+void Consumer::join() {
+    if (!completer_handle_) return;
+    stop_scheduling();
+    interrupt_handlers();
+    release_unstarted();
+    Lock lock(mutex_);
+    changed_.wait(lock, [&] { return workers_.size() == 0; });
+    lock.unlock();
+    release_running(Time::clock::now());
+    lock.lock();
+    changed_.wait(lock, [&] { return scheduler_.jobs().empty(); });
+    lock.unlock();
+    completer_handle_.reset();
+    completer_unused_.wait();
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,99 @@
+#include "engine/consume/inbox.hpp"
+
+#include "engine/consume/consumer.hpp"
+
+#include <rowq/receiver.hpp>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace rowq::detail {
+
+namespace consume {
+
+// Keeps the consumer alive. `consumer` is null if the inbox is not open by the deadline.
+class Inbox::Visit {
+public:
+    explicit Visit(Inbox& inbox, Consumer::Time deadline = {}) : inbox_(inbox) {
+        std::unique_lock lock(inbox.mutex_);
+        inbox.changed_.wait_until(
+            lock, deadline, [&] { return inbox.consumer_ != nullptr || inbox.closed_; });
+        std::tie(consumer, was_closed) = std::pair(inbox.consumer_, inbox.closed_);
+        ++inbox.visits_;
+    }
+    ~Visit() {
+        const std::lock_guard lock(inbox_.mutex_);
+        if (--inbox_.visits_ == 0 && inbox_.closed_) inbox_.changed_.notify_all();
+    }
+    Visit(const Visit&) = delete;
+    Visit& operator=(const Visit&) = delete;
+
+    Consumer* consumer;
+    bool was_closed;
+
+private:
+    Inbox& inbox_;
+};
+
+void Inbox::open(Consumer& consumer) {
+    const std::lock_guard suspending(suspend_mutex_);
+    consumer.set_suspended(suspended_);
+    const std::lock_guard lock(mutex_);
+    consumer_ = &consumer;
+    changed_.notify_all();
+}
+
+void Inbox::close() {
+    std::unique_lock lock(mutex_);
+    consumer_ = nullptr;
+    closed_ = true;
+    changed_.notify_all();
+    changed_.wait(lock, [&] { return visits_ == 0; });
+    readable.set();
+}
+
+void Inbox::receive(std::size_t max, std::chrono::milliseconds timeout) {
+    process_.check("receiver");
+    if (max == 0)
+        throw Error(ErrorCode::invalid_config, "receive() needs a maximum of at least 1 job");
+    // The bounds keep the deadline and the sum of all demands from overflowing.
+    const auto deadline = Consumer::Time::clock::now() +
+                          std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::years(1));
+    if (const Visit visit(*this, deadline); visit.consumer != nullptr)
+        visit.consumer->receive(std::min<std::size_t>(max, INT32_MAX), deadline);
+}
+
+void Inbox::suspend(bool suspended) {
+    if (!process_.is_current()) return;
+    const std::lock_guard suspending(suspend_mutex_);
+    suspended_ = suspended;
+    if (const Visit visit(*this); visit.consumer != nullptr)
+        visit.consumer->set_suspended(suspended);
+}
+
+bool Inbox::closed() {
+    if (!process_.is_current()) return true;
+    const Visit visit(*this);
+    return visit.consumer != nullptr ? visit.consumer->has_ended() : visit.was_closed;
+}
+
+} // namespace consume
+
+ReceiverCore::ReceiverCore(Subscription subscribed)
+    : subscription(std::move(subscribed)), inbox_(std::make_shared<consume::Inbox>()) {
+    Access::options(subscription).inbox = inbox_;
+}
+
+ReceiverCore::~ReceiverCore() {
+    if (inbox_) inbox_->suspend(true);
+}
+
+void ReceiverCore::receive(std::size_t max, std::chrono::milliseconds timeout) {
+    inbox_->receive(max, timeout);
+}
+void ReceiverCore::suspend(bool suspended) { inbox_->suspend(suspended); }
+int ReceiverCore::descriptor() const noexcept { return inbox_->readable.descriptor(); }
+bool ReceiverCore::closed() const { return inbox_->closed(); }
+
+} // namespace rowq::detail

@@ -1,0 +1,46 @@
+// Connects a rowq::Receiver to its subscription's Consumer.
+#pragma once
+
+#include "foundation/base/event_fd.hpp"
+#include "storage/db/fork.hpp"
+
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <mutex>
+
+namespace rowq::detail::consume {
+
+class Consumer;
+
+// The receiver exists before its consumer and may outlive it. A call enters the consumer only
+// between open() and close(), and close() waits for those that are inside. Thread safe.
+class Inbox {
+public:
+    void open(Consumer& consumer);
+    // The consumer must be stopping, so that its callers return.
+    void close();
+
+    // These do what the members of Receiver do.
+    void receive(std::size_t max, std::chrono::milliseconds timeout);
+    void suspend(bool suspended);
+    [[nodiscard]] bool closed();
+
+    // The consumer sets and clears it.
+    EventFd readable;
+
+private:
+    class Visit;
+
+    db::OwningProcess process_;
+    std::mutex suspend_mutex_; // keeps calls of suspend() in order; lock it before `mutex_`
+    bool suspended_ = false;
+
+    std::mutex mutex_; // guards what follows
+    std::condition_variable changed_;
+    Consumer* consumer_ = nullptr;
+    std::size_t visits_ = 0;
+    bool closed_ = false;
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,212 @@
+// One delivery of a job, shared by the scheduler, the handler and the settlement.
+#pragma once
+
+#include "engine/claim/claims.hpp"
+#include "engine/consume/scheduled_job.hpp"
+#include "storage/db/fork.hpp"
+
+#include <rowq/error.hpp>
+#include <rowq/job_info.hpp>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <thread>
+
+namespace rowq::detail::consume {
+
+class Completer;
+
+// What happens to a job at the end of its delivery.
+struct Decision {
+    enum class Reason : std::uint8_t {
+        normal,
+        postponed,    // rescheduled without running, so no attempt is used up
+        timed_out,    // a statement of its handler timed out
+        conflict,     // its handler's transaction hit a deadlock or serialization failure
+        failover,     // its handler failed because the primary became read-only
+        no_resources, // it could not start, for lack of system resources or of the cancel requests
+        dropped,      // its delivery was destroyed unsettled
+        no_dead_letter, // retried, because the subscription has no dead letter to move it to
+        cancelled,      // a request names it; it is released unless `termination` is set
+    };
+
+    // A settlement that ends the job without an outcome: it is cancelled, deleted or expired.
+    struct Termination {
+        sql::Statement change;
+        lifecycle::Event event;
+        claim::Effects effects = {}; // remove the operator's requests
+    };
+
+    std::optional<Outcome> outcome = {}; // empty: release the job in place
+    Reason reason = Reason::normal;
+    Timestamp due_at = {};                              // for retry_after and snooze
+    std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
+    std::shared_ptr<const Termination> termination = {};
+
+    [[nodiscard]] lifecycle::Event event() const noexcept;
+};
+
+// What a feature outside the core keeps for one delivery. A job without one costs it nothing.
+class Attachment {
+public:
+    virtual ~Attachment() = default;
+    // Called before the handler. Only the first call may send statements. If it throws Error, the job
+    // is released.
+    virtual void prepare() = 0;
+    // Once this is true, the job waits without using an attempt, whatever its handler does.
+    [[nodiscard]] virtual bool waits() const noexcept = 0;
+    // Whether the job must not start, because it never has and its deadline has passed.
+    [[nodiscard]] virtual bool is_overdue() const = 0;
+    // Called last before the handler. Sends no statement for a receiver. If it throws Error, the job is
+    // released.
+    virtual void start() = 0;
+    // These two are called for the settlement, on any thread, and must not block.
+    virtual void add_effects(
+        const Decision& decision, bool has_run, claim::Effects& effects) noexcept = 0;
+    virtual void committed(const Decision& decision) noexcept = 0;
+};
+
+// Returns the attachment of a job that was just claimed, or null. It may remove headers that are
+// meant for it. If a handler asks for one later, the result is not null.
+using Attach = std::function<std::shared_ptr<Attachment>(Content& job, bool is_asked_for)>;
+
+// Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
+// Completer is reached through a weak pointer. Thread safe, except where noted.
+class Job final : public DeliveryState,
+                  public ScheduledJob,
+                  public claim::SettlementListener,
+                  public std::enable_shared_from_this<Job> {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    using Duration = std::chrono::microseconds;
+
+    Job(std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table,
+        std::weak_ptr<Completer> completer);
+
+    // Transfers the claim, and with it the right to settle, to the first caller. Later callers get
+    // null and change nothing. callback: called with the result of the settlement.
+    [[nodiscard]] std::unique_ptr<claim::ClaimedJob> take(
+        const Decision& decision, SettledCallback callback = {});
+    [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
+    // Only the caller that took the claim may call this, before it sends the settlement.
+    void amend(Decision decision) noexcept { decision_ = std::move(decision); }
+
+    [[nodiscard]] claim::Cancellation& signal() const noexcept { return *signal_; }
+    // Whether the lease has run out, which can go unnoticed if this process was suspended.
+    [[nodiscard]] bool expired(Timestamp now);
+    // Closes the connection of a job whose claim is lost, even if its handler is still running.
+    void free_connection() noexcept;
+    // Frees the payload early, since the job may wait a long time for its commit.
+    void free_payload() noexcept;
+
+    // Call once, when the job is done. Returns whether its claim has no other job of its FIFO group left.
+    [[nodiscard]] bool leave_group() noexcept { return !sequence_ || --sequence_->in_flight == 0; }
+
+    // A hash of the job's data, to distinguish jobs that reuse an id.
+    [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }
+    [[nodiscard]] std::chrono::steady_clock::time_point claimed_at() const noexcept {
+        return claimed_at_;
+    }
+
+    // Replaces the attempt number read from the row with one that DeliveryHistory kept in memory.
+    void override_attempt(int attempt);
+    [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
+
+    // Opens one transaction for this job and the other jobs of its batch.
+    [[nodiscard]] std::shared_ptr<TxState> open_transaction_with(std::span<Job* const> others);
+    // Whether the handler was given a transaction. Call on the handler's thread, or after take().
+    [[nodiscard]] bool has_transaction() const noexcept { return transaction_ != nullptr; }
+    // Whether the handler ran a statement in its transaction. Call on the handler's thread.
+    [[nodiscard]] bool wrote() const { return transaction_ && transaction_->begun(); }
+    // Whether the handler has the native connection, which rowq must then leave alone.
+    [[nodiscard]] bool handler_has_connection() const;
+
+    // Called by the worker around the handler. end_call() returns whether the handler owned the
+    // delivery and destroyed it while an exception was propagating; the job is then still
+    // unsettled.
+    void begin_call(const Clock& clock) noexcept;
+    [[nodiscard]] bool end_call() noexcept;
+    [[nodiscard]] bool ran() const noexcept { return ran_; }
+    // These are valid if the job ran(). See Event::wait_time and Event::run_time.
+    [[nodiscard]] Time started_at() const noexcept { return started_at_; }
+    [[nodiscard]] std::optional<Duration> wait_time() const noexcept { return wait_time_; }
+    [[nodiscard]] Duration run_time() const noexcept;
+
+    enum class Interruption : std::uint8_t { cancelled = 1, timed_out = 2, stuck = 4 };
+    // Records why the handler should stop, and fires its stop token. Returns false if that reason
+    // was recorded before.
+    bool interrupt(Interruption reason);
+    [[nodiscard]] bool cancelled() const noexcept override { return has(Interruption::cancelled); }
+    [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
+    [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
+
+    void attach(std::shared_ptr<Attachment> attachment) noexcept; // before the job is shared
+    [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
+    [[nodiscard]] std::shared_ptr<Attachment> require_attachment(); // throws `closed`
+
+    void set_progress(double fraction, std::string_view message) override;
+    [[nodiscard]] std::optional<JobProgress> progress() const;
+
+    // Null if the broker is gone, or if this process is a forked child of the broker's process.
+    [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
+
+    // Publishes the result of the settlement to waiting threads and to the callback.
+    void publish_result(std::optional<Error> error) noexcept;
+    // Returns whether the settlement was committed by the deadline.
+    bool wait_until_settled(std::chrono::steady_clock::time_point deadline) const;
+
+    void settle(Outcome outcome) override;
+    void settle_async(Outcome outcome, SettledCallback callback) override;
+    void fail(const std::exception& error) override;
+    void release_unsettled() noexcept override;
+    [[nodiscard]] std::stop_token stop_token() const override { return signal_->stop_token(); }
+    [[nodiscard]] bool lost() const noexcept override { return signal_->lost; }
+    [[nodiscard]] bool maybe_lost() const noexcept override { return lost() || signal_->expired; }
+    [[nodiscard]] std::shared_ptr<TxState> open_transaction() override;
+    void settled(const std::exception_ptr& failure) noexcept override;
+
+private:
+    [[nodiscard]] bool has(Interruption reason) const noexcept {
+        return (interruptions_ & static_cast<unsigned>(reason)) != 0;
+    }
+    [[nodiscard]] Error closed_error() const;
+
+    db::OwningProcess process_;
+    std::weak_ptr<Completer> completer_;
+    std::string table_;
+    std::shared_ptr<claim::Cancellation> signal_;
+    std::shared_ptr<claim::Sequence> sequence_;
+    std::size_t fingerprint_;
+    std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
+    std::atomic<std::thread::id> handler_thread_{};
+    Time started_at_{};                 // written before ran_
+    std::optional<Duration> wait_time_; // written before ran_
+    std::atomic<bool> ran_ = false;
+    std::atomic<Time> ended_at_{Time::max()};
+    std::atomic<unsigned> interruptions_ = 0;
+    bool dropped_while_unwinding_ = false; // used by the handler's thread only
+
+    mutable std::mutex mutex_; // guards writes to all that follows
+    mutable std::condition_variable result_published_;
+    std::unique_ptr<claim::ClaimedJob> held_;
+    std::shared_ptr<db::HandlerTransaction> transaction_;
+    Decision decision_;
+    std::shared_ptr<Attachment> attachment_;
+    std::atomic<Attachment*> attached_ = nullptr; // the same, for reading without the mutex
+    std::optional<JobProgress> progress_;
+    SettledCallback callback_;
+    bool attempt_was_raised_ = false;
+    bool has_result_ = false;
+    std::optional<Error> error_;
+};
+
+// Outside of tests, every ScheduledJob is a Job.
+[[nodiscard]] inline Job& as_job(const JobPtr& job) noexcept { return static_cast<Job&>(*job); }
+
+} // namespace rowq::detail::consume

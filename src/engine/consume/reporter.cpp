@@ -1,0 +1,116 @@
+#include "engine/consume/reporter.hpp"
+
+#include "engine/consume/job_policy.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::consume {
+
+void Reporter::report(Event event, const Job* job) const {
+    event.table = queue_.table.name();
+    event.subscription = queue_.subscription();
+    if (job != nullptr) {
+        event.job_id = &job->id();
+        event.job_kind = job->content.kind;
+        event.attempt = job->attempt();
+        if (event.kind == Event::Kind::settled && event.outcome) note_outcome(*event.outcome, *job);
+    }
+    if (job != nullptr && job->ran()) {
+        event.wait_time = job->wait_time();
+        if (event.kind != Event::Kind::started) event.run_time = job->run_time();
+    }
+    if (event.kind == Event::Kind::started || event.kind == Event::Kind::settled) count(event);
+    observer_.on(event);
+}
+
+void Reporter::count(const Event& event) const {
+    const std::lock_guard lock(mutex_);
+    if (event.outcome == ack()) ++counters_.succeeded;
+    if (event.outcome == drop()) ++counters_.dropped;
+    if (event.outcome && is_retry(*event.outcome)) ++counters_.retried;
+    if (event.outcome == dead_letter()) ++counters_.dead;
+    if (event.outcome && event.run_time) {
+        const bool failed = is_retry(*event.outcome) || event.outcome == dead_letter();
+        const auto time = event.run_time->count();
+        runs_of(event.job_kind) += {1, failed ? 1 : 0, time, time};
+    }
+    if (event.kind != Event::Kind::started) return;
+    ++counters_.started;
+    if (!event.wait_time) return;
+    const std::int64_t wait =
+        std::chrono::round<std::chrono::milliseconds>(*event.wait_time).count();
+    ++counters_.waits;
+    counters_.total_wait_ms += wait;
+    counters_.max_wait_ms = std::max(counters_.max_wait_ms, wait);
+}
+
+// Publishers choose the kinds, and each kind costs a statement per report.
+control::Runs& Reporter::runs_of(std::string_view kind) const {
+    constexpr std::size_t max_kinds = 50;
+    if (const auto found = runs_.find(kind); found != runs_.end()) return found->second;
+    return runs_[std::string(runs_.size() < max_kinds ? kind : "(other)")];
+}
+
+control::RunsByKind Reporter::take_runs() const {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(runs_, {});
+}
+
+control::Counters Reporter::take_counters() const {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(counters_, {});
+}
+
+// The longest run is halved each day, so that one outlier does not hide hung handlers for ever.
+void Reporter::note_outcome(Outcome outcome, const Job& job) const {
+    using std::chrono::days, std::chrono::floor;
+    const std::lock_guard lock(mutex_);
+    if (is_retry(outcome) || outcome == dead_letter() || job.decision().failure) {
+        ++outcomes_.failures;
+        outcomes_.failed_job = job.id();
+        outcomes_.failed_at = as_wall_time(Job::Time::clock::now());
+    } else if (job.ran() && (outcome.kind() != Outcome::Kind::snooze || outcomes_.failures == 0)) {
+        const auto run = floor<std::chrono::milliseconds>(job.run_time());
+        const auto now = as_wall_time(job.started_at() + run);
+        if (outcomes_.succeeded_at < floor<days>(now)) outcomes_.longest_run /= 2;
+        outcomes_ = {now, std::max(outcomes_.longest_run, run)};
+    }
+}
+
+RecentOutcomes Reporter::outcomes() const {
+    const std::lock_guard lock(mutex_);
+    return outcomes_;
+}
+
+void Reporter::warn(std::string_view text, const Job* job) const {
+    report({.kind = Event::Kind::warning, .text = text}, job);
+}
+
+void Reporter::report_error(const Error& error, int attempt) const {
+    report(
+        {.kind = Event::Kind::error,
+         .job_id = error.job_id() ? &*error.job_id() : nullptr,
+         .attempt = attempt,
+         .text = error.what(),
+         .error = &error});
+}
+
+Error Reporter::to_error(
+    const std::exception_ptr& exception, std::string_view operation,
+    const std::optional<Id>& job) const {
+    const auto wrap = [&](std::string_view reason) {
+        return queue_.located(
+            Error(ErrorCode::database, fmt::format("{} failed: {}", operation, reason)), job);
+    };
+    try {
+        std::rethrow_exception(exception);
+    } catch (const Error& error) {
+        return queue_.located(error, job);
+    } catch (const std::exception& error) {
+        return wrap(error.what());
+    } catch (...) {
+        return wrap("an exception that is not a std::exception was thrown");
+    }
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,59 @@
+// The part of a delivery that the scheduler sees.
+#pragma once
+
+#include "foundation/base/small_vector.hpp"
+
+#include <rowq/detail/delivery_state.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+
+namespace rowq::detail::consume {
+
+// A delivery only moves down this list, and may skip states before `settling`.
+enum class DeliveryPhase : std::uint8_t {
+    blocked,  // waits for an earlier delivery of itself
+    ready,    // waits for a worker
+    running,  // a worker is executing its handler
+    deferred, // the handler has returned, but kept the delivery to settle it later
+    settling, // its outcome or release is on the way to the database
+    done,
+};
+
+class ScheduledJob {
+public:
+    // `row` must outlive this object.
+    ScheduledJob(const Content& row, bool lease_expired, bool follows = false) noexcept
+        : row_(row), lease_expired_(lease_expired), follows_(follows) {}
+    virtual ~ScheduledJob() = default;
+    ScheduledJob(const ScheduledJob&) = delete;
+    ScheduledJob& operator=(const ScheduledJob&) = delete;
+
+    [[nodiscard]] const Id& id() const noexcept { return row_.id; }
+    [[nodiscard]] int attempt() const noexcept { return row_.attempt; }
+    // Whether the claim took over an expired lease, which is evidence of a crash.
+    [[nodiscard]] bool lease_expired() const noexcept { return lease_expired_; }
+    // Whether it may run only after the previous job of its claim, in the same batch.
+    [[nodiscard]] bool follows() const noexcept { return follows_; }
+    // Whether the job's lease or lock is known to be gone.
+    [[nodiscard]] virtual bool lost() const noexcept = 0;
+
+    // Needs the lock that guards the scheduler.
+    [[nodiscard]] DeliveryPhase state() const noexcept { return state_; }
+
+private:
+    friend class JobIndex;
+
+    const Content& row_;
+    bool lease_expired_;
+    bool follows_;
+    DeliveryPhase state_ = DeliveryPhase::blocked;
+    std::uint64_t sequence_ = 0; // position in claim order
+    std::chrono::steady_clock::time_point start_by_ = std::chrono::steady_clock::time_point::max();
+};
+
+using JobPtr = std::shared_ptr<ScheduledJob>;
+using JobList = SmallVector<JobPtr, 1>;
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,445 @@
+#include "engine/consume/scheduler.hpp"
+
+namespace rowq::detail::consume {
+
+namespace {
+
+using Prefetch = admission::Terms::Prefetch;
+
+// Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
+// One batch never stops them, so that its settlement and the next claim can overlap.
+constexpr std::size_t max_settling = 2'000;
+
+// A prefetched job that has waited this long for a worker is released for other processes.
+constexpr std::chrono::seconds max_prefetch_wait{1};
+
+// How long poison-job isolation holds up other work for a pending settlement or release. It needs a
+// limit because another session's lock can block those indefinitely.
+constexpr std::chrono::seconds max_settlement_wait{1};
+
+// How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
+constexpr std::chrono::seconds max_slot_reservation{3};
+
+// How often a suspect may miss its turn before it runs beside other jobs.
+constexpr int max_missed_turns = 3;
+
+constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
+
+} // namespace
+
+Scheduler::Scheduler(const SchedulerConfig& config, Time now)
+    : config_(config),
+      pacer_(config.poll_interval, config.max_concurrent_claims),
+      prefetch_(config.workers, config.max_window),
+      poison_(config.poison, now),
+      random_(config.seed),
+      next_batch_size_(config.batch_size) {}
+
+// Acts if next_start_time() or next_claim_time() has arrived; otherwise waits for the earlier one.
+Scheduler::Action Scheduler::next(Time now) {
+    if (jobs_.next_is_overdue(now)) release_stale(now);
+    if (jobs_.has_releases()) return Release{jobs_.take_releases()};
+    if (stopping_) return Exit{};
+    const Time start_time = next_run_time();
+    const bool can_start = start_time <= now;
+    if (!can_start || (!claimed_since_run_ && jobs_.ready_tasks() * 2 < prefetch_target())) {
+        const Time claim_time = next_claim_time(now);
+        if (claim_time <= now) {
+            if (auto claim = begin_claim(claim_budget(), false, now)) return std::move(*claim);
+            return next(now); // another scheduler has just taken the turn for a suspect
+        }
+        if (!can_start) return Wait{std::min(start_time, claim_time)};
+    }
+    ++busy_workers_;
+    claimed_since_run_ = false;
+    return Run{jobs_.start_task()};
+}
+
+Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
+    const Time start_time = next_run_time();
+    return start_time <= now ? start_time : std::min(start_time, next_claim_time(now));
+}
+
+Scheduler::Time Scheduler::next_start_time() const noexcept {
+    const auto limit = config_.max_in_flight.value_or(config_.workers);
+    if (jobs_.ready_tasks() == 0 || !grant_.may_start ||
+        (!batches() && jobs_.started_count() >= limit))
+        return Time::max();
+    return rejected_.empty() ? Time{} : rejected_deadline_;
+}
+
+Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
+    return grant_.claims == 0U ? Time::max() : next_claim_time_if_granted(now);
+}
+
+// Claims sent together with a settlement (chained claims) do not count towards the limit on
+// concurrent claims, because the settlement may be stuck waiting for a lock.
+Scheduler::Time Scheduler::next_claim_time_if_granted(Time now) const noexcept {
+    if (!is_open()) return Time::max();
+    Time time = pacer_.next_claim(claims_);
+    if (time == Time::max() || claim_budget() == 0) return Time::max();
+    if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
+    return std::max(time, isolation_.next_claim_time(now));
+}
+
+// Call after each change of the jobs or claims in flight.
+void Scheduler::report_activity() noexcept {
+    if (jobs_.started_count() + jobs_.ready_tasks() + claims_ > 0)
+        isolation_.set_busy_until(Time::max());
+    else if (idle())
+        isolation_.set_busy_until({});
+    else
+        isolation_.set_busy_until(
+            std::max(last_settlement_ + max_settlement_wait, rejected_deadline_));
+}
+
+// How many more jobs max_in_flight allows. A job that holds a connection counts until it is
+// settled; a claim sent together with that settlement inherits the job's slot.
+std::size_t Scheduler::free_slots() const noexcept {
+    const std::size_t settling =
+        prefetches() ? 0 : std::max(jobs_.count(DeliveryPhase::settling), chained_claims_);
+    return saturating_sub(
+        config_.max_in_flight.value_or(config_.workers), jobs_.started_count() + settling);
+}
+
+// How many more handler calls could start now: one per free worker, but no more than max_in_flight
+// still allows. That cap does not apply to batch handlers, unless their batch size is 1.
+std::size_t Scheduler::startable_tasks() const noexcept {
+    const std::size_t free = config_.pulled ? demand() : config_.workers - busy_workers_;
+    return batches() ? free : std::min(free, free_slots());
+}
+
+// A queue that seems to have due jobs also wants slots while its next claim has to wait for the
+// current claim or settlement. Otherwise a less urgent queue would take them in the meantime.
+admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
+    const bool claiming = claims_ > 0 && now < last_claim_ + max_slot_reservation;
+    const bool settling =
+        jobs_.count(DeliveryPhase::settling) > 0 && now < last_settlement_ + max_slot_reservation;
+    const bool claims_soon =
+        (claiming || settling) && is_open() && pacer_.is_active() && pacer_.next_claim() <= now;
+    const std::size_t supply = jobs_.ready_tasks() + (claiming ? claims_ * slots_per_claim_ : 0);
+    admission::SlotUse use{.held = busy_workers_ + supply, .granted = grant_.claims.value_or(0)};
+    if (!claims_soon && next_claim_time_if_granted(now) > now) return use;
+    const std::size_t usable =
+        config_.single_fifo_group ? saturating_sub(1, jobs_.started_count()) : startable_tasks();
+    use.wanted = saturating_sub(usable, supply);
+    // A poll, or a retry after an error, probably finds nothing and must not hold up the others.
+    if (!pacer_.is_active()) use.wanted = std::min<std::size_t>(use.wanted, 1);
+    return use;
+}
+
+std::size_t Scheduler::prefetch_target() const noexcept {
+    if (terms_.prefetch == Prefetch::none) return 0;
+    if ((config_.max_in_flight && !config_.pulled) || batches() || !poison_.allows_prefetch())
+        return 0;
+    const std::size_t size =
+        terms_.prefetch == Prefetch::full
+            ? prefetch_.size()
+            : prefetch_.minimal_size(terms_.max_wait.value_or(PrefetchWindow::horizon));
+    return std::min(size, config_.max_prefetch);
+}
+
+// How many jobs the next claim may ask for.
+std::size_t Scheduler::claim_budget() const noexcept {
+    const std::size_t settling = jobs_.count(DeliveryPhase::settling);
+    if (settling >= max_settling && settling > config_.batch_size) return 0;
+    const std::size_t fitting =
+        config_.batch_bytes ? prefetch_.max_claim(*config_.batch_bytes) : prefetch_.jobs_that_fit();
+    const std::size_t task_size = std::min({next_batch_size_, fitting, terms_.max_claim});
+    if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? task_size : 0;
+    const std::size_t supply = jobs_.ready_tasks() + claims_;
+    if (batches() || !prefetches()) return supply < startable_tasks() ? task_size : 0;
+    // Workers that may not run jobs would otherwise claim each time a single one is pulled.
+    if (config_.pulled && supply >= startable_tasks() && supply * 2 >= prefetch_target()) return 0;
+
+    const bool fills_slots = config_.max_in_flight && !config_.pulled &&
+                             terms_.prefetch != Prefetch::none && !terms_.max_wait &&
+                             !prefetch_.was_reset() && poison_.allows_prefetch();
+    std::size_t wanted = startable_tasks() + prefetch_target();
+    if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
+    return std::min({saturating_sub(wanted, supply), prefetch_.max_claim(), terms_.max_claim});
+}
+
+std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+    using enum SuspectIsolation::ClaimMode;
+    const auto mode = isolation_.begin_claim(now);
+    if (!mode) return std::nullopt;
+    if (mode == isolated) {
+        limit = 1;
+        isolated_job_ = nullptr; // the previous suspect's settlement may still be blocked
+    }
+    claimed_since_run_ = true;
+    if (grant_.claims) {
+        if (!batches()) limit = std::min(limit, *grant_.claims);
+        slots_per_claim_ = batches() ? 1 : limit;
+        *grant_.claims -= slots_per_claim_;
+        last_claim_ = now;
+    }
+    ++(chained ? chained_claims_ : claims_);
+    report_activity();
+    auto threshold = poison_.suspect_threshold(now);
+    if (mode == unguarded)
+        threshold = released_suspect_.missed_turns < max_missed_turns
+                        ? poison_.last_attempt_threshold()
+                        : std::nullopt;
+    constexpr std::chrono::microseconds no_wait{0};
+    return Claim{
+        .limit = limit,
+        .chained = chained,
+        .isolated = mode == isolated,
+        .unguarded = mode == unguarded,
+        .suspect_threshold = threshold,
+        .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
+        .epoch = pacer_.epoch(),
+        .jobs_done = jobs_.count(DeliveryPhase::done),
+        .terms_version = terms_.version,
+        .began = now};
+}
+
+std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
+    if (!is_open() || !terms_.chains_claims || prefetches() || batches() || isolating(now))
+        return std::nullopt;
+    if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
+        return std::nullopt;
+    return begin_claim(1, true, now);
+}
+
+// The time until the next call shows how fast the callers work, which sets the prefetch window.
+JobList Scheduler::pull(std::size_t max, Time now) {
+    if (const auto count = static_cast<std::int64_t>(std::exchange(last_pulled_, 0)))
+        prefetch_.record_run(
+            (now - last_pull_) * static_cast<std::int64_t>(config_.workers) / count);
+    JobList jobs;
+    while (jobs.size() < max) {
+        if (jobs_.next_is_overdue(now)) release_stale(now);
+        if (next_start_time() > now) break;
+        jobs.push_back(std::move(jobs_.start_task().front()));
+    }
+    last_pulled_ = jobs.size();
+    last_pull_ = now;
+    if (!jobs.empty()) standing_demand_ = 0;
+    return jobs;
+}
+
+void Scheduler::handed_over(const JobList& jobs) noexcept {
+    for (const auto& job : jobs) jobs_.defer_if_running(*job);
+}
+
+void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now) {
+    --(claim.chained ? chained_claims_ : claims_);
+    const JobList& jobs = result.jobs;
+    if (result.blocked) {
+        wake_when_job_done_ = true;
+        if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
+    }
+
+    const bool rejects = !is_open() || claim.terms_version != terms_.version;
+    // A claim that was held back, by its admission, does not show that a poison suspect is gone.
+    const bool held_back = jobs.empty() && result.rescan_at.has_value();
+    const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
+    if (claim.isolated && (rejects || held_back)) isolation_.end_turn();
+    const std::size_t admitted =
+        batches() ? admit_batch(jobs, limit, now) : admit_jobs(claim, jobs, limit, now);
+    for (std::size_t i = admitted; i < jobs.size(); ++i) {
+        jobs_.add_for_release(jobs[i]);
+        rejected_.insert(jobs[i].get());
+    }
+    for (auto& job : result.rejected) jobs_.add_for_release(std::move(job));
+    if (admitted < jobs.size()) {
+        rejected_deadline_ = now + max_settlement_wait;
+        prefetch_.reset();
+    } else {
+        prefetch_.record_claim(jobs.size(), result.bytes);
+    }
+
+    if (!jobs.empty()) {
+        prefetch_.record_claim_time(now - claim.began);
+        pacer_.found_jobs();
+        drained_ = false;
+    }
+    if (result.full || admitted < jobs.size())
+        pacer_.claim_was_full();
+    else
+        pacer_.claim_was_short(now, claim.epoch, jitter());
+    rescan_pending_ = result.rescan_at.has_value();
+    if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
+    report_activity();
+}
+
+// Returns how many claimed jobs to keep: those before the first suspected poison job. The caller
+// releases the rest, to preserve order. Also requests isolation, or withdraws that request.
+std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
+    const auto find_suspect = [&](std::optional<int> threshold) {
+        return std::ranges::find_if(jobs, [&](const auto& job) {
+            return poison_.is_suspect(job->attempt(), job->lease_expired(), threshold);
+        });
+    };
+    const auto* suspect = find_suspect(claim.suspect_threshold);
+    if (claim.isolated && suspect != jobs.end()) {
+        isolated_job_ = suspect->get();
+        released_suspect_ = {};
+        isolation_.suspect_starts(poison_.protects_last_attempt(isolated_job_->attempt()), now);
+        return jobs.size();
+    }
+    if (claim.isolated) {
+        released_suspect_.missed_turns = jobs.empty() ? 0 : released_suspect_.missed_turns + 1;
+        isolation_.end_turn();
+        isolation_.withdraw();
+    } else if (claim.unguarded) {
+        if (suspect != jobs.end()) {
+            ++released_suspect_.missed_turns; // if it was released before, its turn came too late
+            isolation_.restart(now);
+        } else if (find_suspect(poison_.suspect_threshold(now)) != jobs.end()) {
+            released_suspect_ = {};
+            isolation_.give_up(now);
+        }
+        isolation_.withdraw();
+    }
+    const bool others_are_isolated = isolating(now);
+    if (suspect != jobs.end()) request_isolation(**suspect, now);
+    return others_are_isolated ? 0 : static_cast<std::size_t>(suspect - jobs.begin());
+}
+
+// An isolated claim takes one job, which need not be the suspect. If more urgent jobs keep coming
+// first, the suspect runs beside them rather than never.
+void Scheduler::request_isolation(const ScheduledJob& suspect, Time now) {
+    if (released_suspect_.id != suspect.id() || released_suspect_.attempt != suspect.attempt())
+        released_suspect_ = {suspect.id(), suspect.attempt()};
+    isolation_.request(now);
+    if (released_suspect_.missed_turns >= max_missed_turns) isolation_.give_up(now);
+}
+
+// Queues up to `limit` claimed jobs and returns how many. Stops at a job that has no free worker
+// and too few attempts left to risk losing one to a crash while it waits. The caller releases the rest.
+std::size_t Scheduler::admit_jobs(
+    const Claim& claim, const JobList& jobs, std::size_t limit, Time now) {
+    for (std::size_t i = 0; i < limit; ++i) {
+        const auto& job = jobs[i];
+        const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
+        const bool waits = jobs_.ready_tasks() >= startable_tasks();
+        if (prefetches() && waits && !may_wait) return i;
+        jobs_.add(
+            job, now, waits && claim.max_wait.count() > 0 ? now + claim.max_wait : Time::max());
+    }
+    return limit;
+}
+
+// Queues up to `limit` claimed jobs as one batch and returns how many. A job on its last attempt
+// never shares a batch, so that a crash caused by another job cannot use up that attempt.
+std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time now) {
+    if (limit == 0) return 0;
+    std::size_t size = 0;
+    while (size < limit && !poison_.is_last_attempt(jobs[size]->attempt()) &&
+           jobs[size]->attempt() != config_.unshared_attempt)
+        ++size;
+    size = std::max<std::size_t>(size, 1);
+    next_batch_size_ = size < jobs.size() ? 1 : std::min(config_.batch_size, next_batch_size_ * 2);
+
+    // Split off jobs that an earlier handler is still running, so that the rest can start now.
+    JobList fresh, still_running;
+    bool waits = false;
+    for (std::size_t i = 0; i < size; ++i) {
+        if (!jobs[i]->follows()) waits = jobs_.find_started(jobs[i]->id()) != nullptr;
+        (waits ? still_running : fresh).push_back(jobs[i]);
+    }
+    if (config_.batch_shares_transaction && !fresh.empty()) {
+        for (auto& job : still_running) jobs_.add_for_release(std::move(job));
+    } else {
+        jobs_.add_batch(std::move(still_running), now);
+    }
+    jobs_.add_batch(std::move(fresh), now);
+    return size;
+}
+
+void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now) {
+    --(claim.chained ? chained_claims_ : claims_);
+    if (claim.isolated) isolation_.end_turn();
+    report_activity();
+    switch (failure) {
+    case ClaimFailure::read_only: pacer_.shorten_backoff(); [[fallthrough]];
+    case ClaimFailure::error: return pacer_.claim_failed(now, jitter());
+    case ClaimFailure::conflict:
+    case ClaimFailure::table_locked: return pacer_.claim_was_contended(now, jitter());
+    case ClaimFailure::not_sent: return pacer_.wake();
+    }
+}
+
+void Scheduler::job_settling(ScheduledJob& job, Time now) {
+    jobs_.begin_settling(job);
+    last_settlement_ = now;
+    if (&job == isolated_job_) isolation_.limit_turn(now + max_settlement_wait);
+    report_activity();
+}
+
+void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
+    rejected_.erase(&job);
+    jobs_.finish(job, now);
+    report_activity();
+    if (&job == isolated_job_) {
+        isolated_job_ = nullptr;
+        isolation_.limit_turn(now);
+        isolation_.end_turn();
+    }
+    if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;
+    switch (feedback) {
+    case Feedback::none: break;
+    case Feedback::acked: pacer_.reset_pause_backoff(); break;
+    case Feedback::conflict: pacer_.pause(now, jitter(), PollPacer::conflict_backoff); break;
+    case Feedback::failover: pacer_.shorten_backoff(); [[fallthrough]];
+    case Feedback::batch_rolled_back:
+    case Feedback::failure: pacer_.pause(now, jitter()); break;
+    }
+    if (std::exchange(wake_when_job_done_, false) || job.lost() ||
+        (config_.drains && has_no_work()))
+        pacer_.wake();
+}
+
+void Scheduler::task_finished(
+    const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time) {
+    --busy_workers_;
+    report_activity();
+    handed_over(jobs);
+    if (handler_time) prefetch_.record_run(*handler_time);
+    if (config_.drains && has_no_work()) pacer_.wake();
+}
+
+void Scheduler::wake() noexcept {
+    drained_ = false;
+    pacer_.wake();
+}
+
+// Passes maximum jitter (the shortest wait), since the IdlePoller's coarse timer adds delay.
+void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
+    pacer_.claim_was_short(now, epoch, 1);
+    if (epoch == pacer_.epoch()) rescan_pending_ = false;
+}
+
+bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {
+    return epoch == pacer_.epoch() && !std::exchange(drained_, true);
+}
+
+void Scheduler::release_stale(Time now) {
+    const std::size_t ready = jobs_.ready_tasks();
+    jobs_.release_stale(
+        prefetches() || config_.pulled ? now - max_prefetch_wait : Time::min(), now);
+    if (jobs_.ready_tasks() == ready) return;
+    prefetch_.reset();
+    standing_demand_ = 0;
+}
+
+void Scheduler::set_terms(const admission::Terms& terms) {
+    const auto old = std::exchange(terms_, terms);
+    if (!terms.open) isolation_.withdraw();
+    if (!terms.open || terms.version != old.version) jobs_.release_waiting();
+    if (terms.open && (!old.open || terms.version != old.version)) wake();
+}
+
+void Scheduler::stop() {
+    stopping_ = true;
+    isolation_.withdraw();
+    jobs_.release_waiting();
+}
+
+double Scheduler::jitter() { return std::uniform_real_distribution<double>(0, 1)(random_); }
+
+} // namespace rowq::detail::consume

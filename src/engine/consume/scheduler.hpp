@@ -1,0 +1,259 @@
+// Decides what a subscription's workers do next.
+#pragma once
+
+#include "engine/admission/slot_arbiter.hpp"
+#include "engine/admission/terms.hpp"
+#include "engine/consume/job_index.hpp"
+#include "engine/consume/poison_policy.hpp"
+#include "engine/consume/poll_pacer.hpp"
+#include "engine/consume/prefetch_window.hpp"
+#include "engine/consume/suspect_isolation.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <random>
+#include <set>
+#include <utility>
+#include <variant>
+
+namespace rowq::detail::consume {
+
+struct SchedulerConfig {
+    std::size_t workers = 1;
+    // Ignored if batch_size > 1. Empty: one job per worker, plus the prefetch window.
+    std::optional<std::size_t> max_in_flight = {};
+    std::size_t batch_size = 1;
+    std::optional<std::size_t> batch_bytes = {};
+    std::size_t max_window = PrefetchWindow::max_jobs;
+    // 0: each job holds a connection until it is settled, and nothing is prefetched.
+    std::size_t max_prefetch = 0;
+    std::size_t max_concurrent_claims = 1;
+    bool single_fifo_group = false;
+    bool batch_shares_transaction = false;
+    std::optional<int> unshared_attempt = {}; // a job on this attempt gets a batch of its own
+    bool drains = false;
+    // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
+    bool pulled = false;
+    admission::Terms terms = {}; // until set_terms()
+    std::chrono::milliseconds poll_interval{1'000};
+    PoisonPolicy::Config poison = {};
+    // Shared by the schedulers that one crash would end.
+    std::shared_ptr<SuspectIsolation> isolation = std::make_shared<SuspectIsolation>();
+    std::uint32_t seed = 1; // for jitter
+};
+
+// A state machine without I/O or a clock. A free worker calls next(), performs the action,
+// and reports the result. After every state change, the owner must ensure that a free worker calls
+// next() by next_action_time(), and that the jobs from take_releases() are released.
+//
+// Not thread safe.
+class Scheduler {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    using WakeEpoch = PollPacer::WakeEpoch;
+
+    // Execute the handler, then call task_finished().
+    struct Run {
+        JobList jobs;
+    };
+    // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
+    struct Claim {
+        std::size_t limit = 1;
+        bool chained = false;   // shares its round trip with a settlement
+        bool isolated = false;  // it has the turn of SuspectIsolation, so a suspect may run
+        bool unguarded = false; // the deadline of SuspectIsolation has passed
+        std::optional<int> suspect_threshold = {}; // see PoisonPolicy
+        std::chrono::microseconds max_wait =
+            {}; // not zero: its jobs may wait this long, and no longer
+        admission::Exclusions exclusions = {}; // for the owner to fill in
+        // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
+        WakeEpoch epoch = 0;
+        std::size_t jobs_done = 0;
+        std::uint32_t terms_version = 0;
+        Time began = {};
+    };
+    // Release these jobs, then call job_done() for each.
+    struct Release {
+        JobList jobs;
+    };
+    // `until` is always in the future; Time::max() means until the state changes.
+    struct Wait {
+        Time until;
+    };
+    struct Exit {};
+    using Action = std::variant<Run, Claim, Release, Wait, Exit>;
+
+    struct ClaimResult {
+        JobList jobs = {};                  // in claim order
+        std::size_t bytes = 0;              // total size of the jobs
+        bool full = false;                  // more jobs may be due
+        bool blocked = false;               // skipped jobs whose keys this subscription may hold
+        std::optional<Time> rescan_at = {}; // due jobs were held back: claim again by then
+        JobList rejected = {};              // claimed too, but to be released
+    };
+    enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };
+
+    // How a settlement or release affects later claims.
+    enum class Feedback : std::uint8_t {
+        none,
+        acked,             // resets the backoff that failed settlements impose on claims
+        conflict,          // pauses claims briefly
+        failure,           // pauses claims
+        failover,          // pauses claims for less than a second
+        batch_rolled_back, // pauses claims and shrinks batches, to find the job at fault
+    };
+
+    // How many workers the subscription may use at the moment, if others use them too.
+    struct Grant {
+        std::optional<std::size_t> claims = {}; // for how many tasks; empty if no claim is due
+        bool may_start = true;
+        bool operator==(const Grant&) const = default;
+    };
+
+    Scheduler(const SchedulerConfig& config, Time now);
+
+    [[nodiscard]] Action next(Time now);
+    // When next() will have something for a free worker to do, if nothing else happens.
+    [[nodiscard]] Time next_action_time(Time now) const noexcept;
+    // Like next_action_time(), but for claims only.
+    [[nodiscard]] Time next_claim_time(Time now) const noexcept;
+    // Like next_action_time(), but for running ready jobs only.
+    [[nodiscard]] Time next_start_time() const noexcept;
+
+    // Starts up to `max` ready jobs for the caller, who then calls handed_over().
+    [[nodiscard]] JobList pull(std::size_t max, Time now);
+    void handed_over(const JobList& jobs) noexcept;
+    // Demand takes the place of free workers: it is the number of jobs that callers of pull() want.
+    // A caller that waits adds its number for that time. One that leaves empty-handed leaves it
+    // standing, until jobs are pulled or until the jobs that were claimed for it have waited too long.
+    void add_demand(std::size_t jobs) noexcept { waiting_demand_ += jobs; }
+    void remove_demand(std::size_t jobs) noexcept { waiting_demand_ -= jobs; }
+    void leave_demand(std::size_t jobs) noexcept { standing_demand_ = jobs; }
+    [[nodiscard]] std::size_t demand() const noexcept {
+        return std::max(waiting_demand_, standing_demand_);
+    }
+
+    void claim_succeeded(const Claim& claim, ClaimResult result, Time now);
+    void claim_failed(const Claim& claim, ClaimFailure failure, Time now);
+
+    void job_settling(ScheduledJob& job, Time now);
+    // Asks whether a busy worker may send a claim along with the settlement of its job.
+    [[nodiscard]] std::optional<Claim> chain_claim(Time now);
+    // Call when a settlement or release ends.
+    void job_done(ScheduledJob& job, Feedback feedback, Time now);
+    // Call when a worker finishes a Run action. `handler_time` is empty if no handler was called.
+    void task_finished(const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time);
+
+    // Call when new jobs may be due, so that the next claim does not wait for the poll interval.
+    void wake() noexcept;
+    // Results of a poll that was made on behalf of several subscriptions.
+    void poll_found_nothing(WakeEpoch epoch, Time now) noexcept;
+    void poll_failed(Time now) { pacer_.claim_failed(now, jitter()); }
+
+    // Marks the queue as drained. Returns false if it already was, or a wake-up came after `epoch`.
+    [[nodiscard]] bool mark_drained(WakeEpoch epoch) noexcept;
+    [[nodiscard]] bool drained() const noexcept { return drained_; }
+
+    // Releases unstarted jobs that lost their claim, or were prefetched and waited 1 s for a
+    // worker.
+    void release_stale(Time now);
+    // Releases the jobs that have not started, if the new terms do not cover them.
+    void set_terms(const admission::Terms& terms);
+    // From now on nothing is claimed or started, and jobs that have not started are released.
+    void stop();
+    [[nodiscard]] bool stopping() const noexcept { return stopping_; }
+    [[nodiscard]] bool isolating(Time now) const noexcept { return isolation_.is_restricted(now); }
+    [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
+
+    [[nodiscard]] admission::SlotUse slot_use(Time now) const noexcept;
+    // Returns whether the grant has changed.
+    bool set_grant(const Grant& grant) noexcept { return std::exchange(grant_, grant) != grant; }
+
+    [[nodiscard]] const JobIndex& jobs() const noexcept { return jobs_; }
+    [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
+    [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
+    [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
+    [[nodiscard]] std::size_t startable_tasks() const noexcept;
+    // The number of workers running jobs. With a backlog and no prefetching, workers that are
+    // claiming (or connecting to do so) count too, so that more workers start without waiting.
+    [[nodiscard]] std::size_t occupied_workers() const noexcept {
+        return busy_workers_ + (pacer_.has_backlog() && !prefetches() ? claims_ : 0);
+    }
+    [[nodiscard]] std::size_t pending_claims() const noexcept { return claims_ + chained_claims_; }
+    // No job is in flight and no handler is running.
+    [[nodiscard]] bool has_no_work() const noexcept {
+        return jobs_.empty() && busy_workers_ <= chained_claims_;
+    }
+    [[nodiscard]] bool idle() const noexcept { return has_no_work() && pending_claims() == 0; }
+    // Whether enough jobs are about to finish that a settlement should share their commit.
+    [[nodiscard]] bool expects_settlements() const noexcept {
+        constexpr std::size_t many_jobs = 16;
+        return !terms_.settles_at_once &&
+               (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
+    }
+    [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
+
+private:
+    [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
+    [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
+    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && terms_.open; }
+    [[nodiscard]] Time next_run_time() const noexcept {
+        return config_.pulled ? Time::max() : next_start_time();
+    }
+    [[nodiscard]] std::size_t free_slots() const noexcept;
+    [[nodiscard]] std::size_t prefetch_target() const noexcept;
+    [[nodiscard]] std::size_t claim_budget() const noexcept;
+    [[nodiscard]] Time next_claim_time_if_granted(Time now) const noexcept;
+    [[nodiscard]] std::optional<Claim> begin_claim(std::size_t limit, bool chained, Time now);
+    void request_isolation(const ScheduledJob& suspect, Time now);
+    void report_activity() noexcept;
+    [[nodiscard]] std::size_t count_before_suspect(
+        const Claim& claim, const JobList& jobs, Time now);
+    [[nodiscard]] std::size_t admit_jobs(
+        const Claim& claim, const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] std::size_t admit_batch(const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] double jitter();
+
+    SchedulerConfig config_;
+    admission::Terms terms_ = config_.terms;
+    JobIndex jobs_;
+    PollPacer pacer_;
+    PrefetchWindow prefetch_;
+    PoisonPolicy poison_;
+    SuspectIsolation::Member isolation_{config_.isolation, config_.poison.window};
+    std::minstd_rand random_;
+
+    std::size_t busy_workers_ = 0;
+    std::size_t claims_ = 0;         // claims in progress on workers that have no job
+    std::size_t chained_claims_ = 0; // claims in progress that were sent with a settlement
+    std::size_t next_batch_size_;
+    std::size_t waiting_demand_ = 0;
+    std::size_t standing_demand_ = 0;
+    std::size_t last_pulled_ = 0; // the jobs of the latest pull(), until the next one
+    Time last_pull_{};
+    Grant grant_;
+    std::size_t slots_per_claim_ = 1; // of the latest claim; concurrent claims take one each
+    Time last_claim_{};               // when the latest claim began
+    // Claimed jobs being released because of PoisonPolicy. A crash would still cost them an
+    // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
+    std::set<const ScheduledJob*> rejected_;
+    Time rejected_deadline_{};
+    struct ReleasedSuspect { // the latest for which isolation was requested
+        Id id = {};
+        int attempt = 0;
+        int missed_turns = 0;
+    };
+    ReleasedSuspect released_suspect_;
+    const ScheduledJob* isolated_job_ = nullptr; // the suspect that has the turn
+    Time last_settlement_{};                     // when the latest settlement began
+    bool claimed_since_run_ = false;             // true: start a ready job before prefetching more
+    bool wake_when_job_done_ = false;
+    bool rescan_pending_ = false;
+    bool drained_ = false;
+    bool stopping_ = false;
+};
+
+} // namespace rowq::detail::consume

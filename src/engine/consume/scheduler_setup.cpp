@@ -1,0 +1,61 @@
+#include "engine/consume/scheduler_setup.hpp"
+
+#include "storage/db/fork.hpp"
+
+#include <random>
+
+namespace rowq::detail::consume {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+struct IsolationOfProcess {
+    std::shared_ptr<SuspectIsolation> shared = std::make_shared<SuspectIsolation>();
+};
+
+} // namespace
+
+// A receiver's workers only claim and release. With row and advisory locks, each claims one job.
+std::size_t worker_count(const SubscriptionOptions& options) {
+    constexpr std::size_t for_receivers = 16;
+    return options.inbox ? for_receivers : options.workers;
+}
+
+SchedulerConfig scheduler_config(
+    const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
+    const admission::Terms& terms) {
+    const auto& options = *config.options;
+    const ClaimStrategy strategy = queue.table.strategy();
+    const auto& limits = queue.table.attempt_limits();
+    const auto limit = limits.upper_bound(1); // a batch handler has at most one
+    return {
+        .workers = worker_count(options),
+        .max_in_flight = options.max_in_flight,
+        .batch_size = queue.batch,
+        .batch_bytes = options.batch_bytes,
+        .max_window = PrefetchWindow::max_jobs * queue.claim_cost,
+        .max_prefetch = claims.max_prefetch(),
+        .max_concurrent_claims =
+            claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),
+        .single_fifo_group = config.reads_one_fifo_group(),
+        .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
+        // Otherwise a job that fails its batches would kill the heads of other groups.
+        .unshared_attempt =
+            queue.table.fifo() && limit != limits.end() ? std::optional(*limit) : std::nullopt,
+        .drains = options.drain,
+        .pulled = options.inbox != nullptr,
+        .terms = terms,
+        .poll_interval = options.poll_interval,
+        .poison =
+            {.attempt_limits =
+                 strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
+                     ? std::set<int>()
+                     : limits,
+             .has_crash_marker = queue.table.has_crash_marker(),
+             .window = 1min + 2 * queue.lease},
+        .isolation = db::process_local<IsolationOfProcess>().shared,
+        .seed = std::random_device{}()};
+}
+
+} // namespace rowq::detail::consume

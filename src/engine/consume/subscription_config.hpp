@@ -1,0 +1,41 @@
+// A subscription as the application has declared it.
+#pragma once
+
+#include "engine/consume/job.hpp"
+#include "engine/consume/job_policy.hpp"
+#include "engine/control/transitions.hpp"
+#include "model/table/description.hpp"
+
+#include <rowq/detail/handler.hpp>
+#include <rowq/subscription.hpp>
+
+#include <memory>
+#include <string>
+
+namespace rowq::detail::consume {
+
+struct SubscriptionConfig {
+    TableSpec table;
+    std::string queue;
+    bool row_mode = false;
+    Handler handler;
+    std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
+    Attach attach = {};                           // set by start()
+    control::TransitionEffects effects = {};      // set by start()
+    JobPolicies policies = {};                    // set by start()
+    std::optional<Id> only_job = {};              // see Broker::run_job()
+
+    // How messages refer to the subscription.
+    [[nodiscard]] const std::string& name() const noexcept {
+        return queue.empty() ? table.name() : queue;
+    }
+    [[nodiscard]] bool reads_one_fifo_group() const noexcept {
+        return table.fifo() && !table.all_groups();
+    }
+    [[nodiscard]] std::size_t max_running() const noexcept {
+        if (handler.call_batch) return options->workers;
+        return options->max_in_flight.value_or(options->workers);
+    }
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,157 @@
+#include "engine/control/job_canceller.hpp"
+
+#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "engine/claim/schema_tracker.hpp"
+#include "engine/control/claim_guard.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/conflict_retry.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/claims/settlement.hpp"
+
+namespace rowq::detail::control {
+
+namespace {
+
+// The result columns of CancelStatements::find and lock.
+enum CancelColumn : std::size_t {
+    id_column,
+    state_column,
+    leased_column,
+    created_at_column,
+    payload_column,
+    queue_column
+};
+
+// Hashes one column, or returns 0 if it is NULL. The lowest three bits hold the column's number,
+// because the process that checks the fingerprint may describe the table differently.
+std::int64_t fingerprint_by(const db::Result& row, std::size_t column) {
+    const auto text = as_text(row.at(0, column));
+    if (!text) return 0;
+    return static_cast<std::int64_t>(claim::lock_number({*text}) >> 4U << 3U | column);
+}
+
+bool has_fingerprint(const db::Result& row, std::int64_t fingerprint) {
+    const auto column = static_cast<std::size_t>(fingerprint) % 8;
+    if (column != created_at_column && column != payload_column) return true;
+    const auto own = fingerprint_by(row, column);
+    return own == 0 || own == fingerprint;
+}
+
+TableSpec without_filter(TableSpec table, const claim::Queue& queue, const sql::Catalog& catalog) {
+    if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
+        table.use_custom_fetch();
+    table.set_lease(queue.lease);
+    table.set_condition("");
+    return table;
+}
+
+} // namespace
+
+lifecycle::Event event_of(sql::CancelEffect effect) noexcept {
+    return effect == sql::CancelEffect::remove ? lifecycle::Event::remove
+                                               : lifecycle::Event::cancel;
+}
+
+QueueCanceller::QueueCanceller(
+    const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
+    TransitionEffects effects, db::RunOptions limits)
+    : catalog_(queue.schema->catalog()),
+      table_(without_filter(table, queue, catalog_)),
+      view_{{queue.dialect, table_, catalog_}},
+      canceller_(queue.database, view_, effect, std::move(effects), limits, queue.shards) {}
+
+JobCanceller::JobCanceller(
+    db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
+    TransitionEffects effects, db::RunOptions limits, std::shared_ptr<query::ShardMap> shards)
+    : database_(database),
+      view_(view),
+      effect_(effect),
+      effects_(std::move(effects)),
+      limits_(limits),
+      statements_(sql::cancel_statements(view, effect)),
+      shards_(std::move(shards)) {
+    if (!shards_) shards_ = std::make_shared<query::ShardMap>(database, t_.table);
+}
+
+std::optional<Shard> JobCanceller::shard_of(const Id& id) const {
+    auto& shard = known_shards_[id];
+    if (!shard) shard = shards_->shard_of(id, limits_);
+    return shard;
+}
+
+JobCanceller::Attempt JobCanceller::look(
+    const Id& id, std::int64_t fingerprint, Timestamp now) const {
+    const auto shard = shard_of(id);
+    if (!shard) return {CancelResult::not_found};
+    const auto find = query::bind(statements_.find, {.now = now, .id = id, .shard = *shard});
+    return examine(database_.read({&find, 1}, limits_).front(), fingerprint);
+}
+
+CancelResult JobCanceller::complete(
+    const CancelRequest& request, const SharedState& tables, Timestamp now) const {
+    const auto result =
+        attempt(request.job, request.fingerprint, now, {tables.request_removal(request.id)}).result;
+    if (result == CancelResult::finished || result == CancelResult::not_found)
+        tables.remove_request(request.id);
+    return result;
+}
+
+JobCanceller::Attempt JobCanceller::attempt(
+    const Id& id, std::int64_t fingerprint, Timestamp now, const claim::Effects& more) const {
+    const auto failure = query::failure_record(
+        t_.table, sql::failure_limits(t_), {.time = now, .state = lifecycle::State::cancelled});
+    auto job = look(id, fingerprint, now);
+    const auto expected = job.result;
+    if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
+
+    query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
+    const Shard shard = shard_of(id).value();
+    inputs.shard = shard;
+    ClaimGuard guard(database_, t_);
+    bool changed = false;
+    const auto change = [&](db::Transaction& transaction) {
+        if (!more.empty()) shards_->require_two_phase_commit(query::run_in(transaction), shard);
+        const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
+        const bool held =
+            locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
+        job.result = held ? CancelResult::requested : examine(locked, job.fingerprint).result;
+        if (job.result != expected) return transaction.finish({});
+        auto effects =
+            effects_on(effects_, transaction, view_, event_of(effect_), {&job.id, 1}, now);
+        effects.insert(effects.end(), more.begin(), more.end());
+        changed = query::run_in(transaction)(query::bind(statements_.change, inputs)).affected > 0;
+        return transaction.finish(changed ? claim::effect_calls(effects) : std::vector<db::Call>());
+    };
+    db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
+    if (job.result == expected && !changed)
+        throw Error(
+            ErrorCode::database,
+            "the database ignored the change to the job; check for a policy, trigger, rule or view")
+            .at(t_.table.name(), "", id);
+    return job;
+}
+
+// Returns the result that changing the row would have, or else the reason not to change it.
+JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t fingerprint) const {
+    using Effect = sql::CancelEffect;
+    if (row.rows() > 1)
+        throw Error(ErrorCode::schema, "several rows have this id: change the right one with SQL")
+            .at(t_.table.name(), "");
+    if (row.rows() == 0 || !has_fingerprint(row, fingerprint)) return {CancelResult::not_found};
+    const auto id = query::decode_id(statements_.find, row.at(0, id_column));
+    if (!id) return {CancelResult::not_found};
+
+    const bool deletes = effect_ == Effect::discard || effect_ == Effect::remove;
+    Attempt job{deletes ? CancelResult::deleted : CancelResult::cancelled, *id};
+    job.queue = as_text(row.at(0, queue_column)).value_or("");
+    job.fingerprint = fingerprint_by(row, created_at_column);
+    if (job.fingerprint == 0) job.fingerprint = fingerprint_by(row, payload_column);
+    const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));
+    if (state == JobState::running && as_bool(row.at(0, leased_column)) == true)
+        job.result = CancelResult::requested;
+    if (!lifecycle::allows(lifecycle::state_of(state), event_of(effect_)))
+        job.result = CancelResult::finished;
+    return job;
+}
+
+} // namespace rowq::detail::control

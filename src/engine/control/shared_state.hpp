@@ -1,0 +1,160 @@
+// Reads and writes what the workers and operators of one job table share through the control
+// tables: pauses, cancel requests, heartbeats and counters.
+#pragma once
+
+#include "engine/claim/settle/effects.hpp"
+#include "engine/control/schema.hpp"
+#include "storage/sql/control/limits.hpp"
+#include "storage/sql/control/shared_state.hpp"
+#include "storage/sql/states/cancel.hpp"
+
+#include <rowq/job_info.hpp>
+#include <rowq/limit.hpp>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::control {
+
+// Workers read their directives this often and, while they run jobs, send a heartbeat as often.
+inline constexpr std::chrono::seconds sync_interval{1};
+// An idle worker sends a heartbeat this often, and every worker its counters. The running jobs of
+// a heartbeat that is older than this are ignored, since its process has probably died.
+inline constexpr std::chrono::seconds heartbeat_interval{5};
+
+// An operator's request to end a job that was in flight at the time.
+struct CancelRequest {
+    std::string id;
+    std::string job; // the job's id as text
+    sql::CancelEffect effect = sql::CancelEffect::mark_dead;
+    std::int64_t fingerprint = 0; // see JobCanceller
+};
+
+// What operators have asked of the workers.
+struct Directives {
+    std::vector<Pause> pauses;
+    std::vector<CancelRequest> requests;
+    std::vector<Limit> limits = {};
+    // Reports each pause or limit, once, that stays in effect although its row is gone.
+    std::vector<std::string> warnings = {};
+};
+
+enum class RecordKind : std::uint8_t { pause, limit, per_key_limit };
+
+// Returns the call that records that a limit was set or, if it has no concurrency and no rate,
+// removed. It must commit together with that change; see SharedState.
+[[nodiscard]] db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit);
+
+// What a subscription has done since it last reported; see rowq::Activity.
+struct Counters {
+    std::int64_t started = 0;
+    std::int64_t succeeded = 0;
+    std::int64_t retried = 0;
+    std::int64_t dead = 0;
+    std::int64_t waits = 0; // started jobs with a known wait time
+    std::int64_t total_wait_ms = 0;
+    std::int64_t max_wait_ms = 0;
+    std::int64_t dropped = 0;
+
+    bool operator==(const Counters&) const = default;
+    Counters& operator+=(const Counters& other) noexcept;
+};
+using CountersByQueue = std::map<std::string, Counters>;
+
+// The settled handler runs of one kind since the last report; see rowq::RunStats.
+struct Runs {
+    std::int64_t count = 0;
+    std::int64_t failed = 0;
+    std::int64_t total_us = 0;
+    std::int64_t max_us = 0;
+
+    Runs& operator+=(const Runs& other) noexcept;
+};
+using RunsByKind = std::map<std::string, Runs, std::less<>>;
+
+// Whether an error of SharedState means that the control tables are missing or not permitted.
+[[nodiscard]] bool is_unavailable(const Error& error) noexcept;
+// Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
+[[nodiscard]] bool is_outage(const Error& error) noexcept;
+
+// Tables lose their rows while a dump is restored, so the absence of a row ends no pause or limit.
+// Each change therefore also writes a record to rowq_requests, which says that the pause or limit
+// is set, and how, or that it has ended. One that this object has read, as a row or as a record,
+// stays in effect until its row is gone and a newer record says that it has ended.
+//
+// Only the const methods may be called concurrently. All methods throw Error if the database fails or refuses.
+class SharedState {
+public:
+    // Does not connect. `limits` apply to every statement.
+    SharedState(db::Database& database, std::string_view job_table, db::RunOptions limits);
+
+    // Looks for the control tables. The other methods require that they were found to be readable.
+    [[nodiscard]] TableAccess locate();
+    // Calls locate(), and throws `schema` with a hint unless the tables are readable. `feature`
+    // starts the message, as in "pausing a queue".
+    void require(std::string_view feature);
+    // The GRANT statements that a worker needs, without the user.
+    [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
+
+    // Says which table of pauses, requests or limits is missing or incomplete although the other
+    // control tables show that it belongs there, or `must_exist` is set. Empty if there is none.
+    [[nodiscard]] std::string incomplete_table(bool must_exist);
+
+    // Reads the limits too, in the same round trip, if given their statements.
+    [[nodiscard]] Directives directives(const sql::LimitSql* limits = nullptr);
+    // An empty queue name stands for the whole table.
+    void pause(const std::string& queue);
+    bool resume(const std::string& queue); // for the whole table, ends every pause
+    void add_request(const CancelRequest& request);
+    [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
+    void remove_request(const std::string& id) const;
+    [[nodiscard]] claim::Effect request_removal(const std::string& id) const;
+
+    // Both write the worker's row and add the counters, in one transaction.
+    void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
+    void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
+    void prune() const; // deletes the rows of dead workers, and old counters and records
+    // rowq_run_stats is newer than the other tables, which must keep working without it. So this has
+    // a transaction of its own, and returns false if the table is missing or not permitted.
+    [[nodiscard]] bool add_runs(const std::map<std::string, RunsByKind>& by_queue) const;
+    [[nodiscard]] std::vector<RunStats> run_stats(Timestamp since);
+
+    [[nodiscard]] std::vector<WorkerInfo> workers();
+    // The minutes from `since` on in which anything was counted.
+    [[nodiscard]] std::map<Timestamp, Counters> counters(
+        const std::optional<std::string>& queue, Timestamp since);
+
+private:
+    using Key = std::pair<RecordKind, std::string>; // with a queue
+    struct Record {
+        std::int64_t revision = 0;
+        bool has_ended = false;
+    };
+    struct InEffect {
+        Limit limit = {};     // of a limit
+        Timestamp since = {}; // of a pause
+        // The highest revisions that were read while it was in effect: of its own record, and of
+        // that for the whole table's pause, whose end ends all pauses.
+        std::int64_t revision = 0;
+        std::int64_t table_revision = 0;
+        int absences = 0; // consecutive readings without its row
+    };
+
+    void keep_until_ended(
+        Directives& found, const std::map<Key, Record>& records, bool includes_limits);
+    [[nodiscard]] db::Result read(db::Call call) const;
+    // Commits the calls together, and returns the number of rows that the last one changed.
+    std::int64_t write(const std::vector<db::Call>& calls) const;
+    void write_with_counters(db::Call call, const CountersByQueue& counters) const;
+
+    db::Database& database_;
+    db::RunOptions limits_;
+    Schema schema_;
+    sql::SharedStateSql sql_{schema_.statements()};
+    std::map<Key, InEffect> in_effect_;
+};
+
+} // namespace rowq::detail::control

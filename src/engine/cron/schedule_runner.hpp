@@ -1,0 +1,113 @@
+// Enqueues the jobs of one table's schedules when they are due.
+#pragma once
+
+#include "engine/cron/schedule_store.hpp"
+#include "engine/cron/scheduled_jobs.hpp"
+#include "foundation/runtime/service.hpp"
+
+#include <rowq/clock.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace rowq::detail::cron {
+
+// Decides which schedules a process tries to run, and when to look again.
+// A schedule that could not be run stays due in the database, where another process may succeed
+// with it. This process backs off, until the schedule changes. Pure, and not thread safe.
+class RunPlanner {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    struct Plan {
+        std::vector<UpcomingRun> due = {};
+        // The time until a further schedule can be tried. Empty if there is none.
+        std::optional<std::chrono::microseconds> next_in = {};
+    };
+
+    // How many upcoming runs to read in order to see `wanted` that are not backing off.
+    [[nodiscard]] std::size_t rows_needed(std::size_t wanted) const noexcept {
+        return wanted + waiting_.size();
+    }
+    [[nodiscard]] Plan plan(std::vector<UpcomingRun> upcoming, Time now);
+
+    // The run was locked, or the database was briefly unavailable.
+    void postpone(const UpcomingRun& run, Time now);
+    // The attempt failed. The delay doubles from 2 s to 30 s.
+    void back_off(const UpcomingRun& run, Time now);
+
+private:
+    struct Waiting {
+        std::int64_t revision = 0;
+        int failures = 0;
+        Time until = {};
+    };
+
+    [[nodiscard]] Waiting& entry_for(const UpcomingRun& run);
+
+    std::map<std::string, Waiting> waiting_; // by name
+};
+
+// A service that asks the database for the next run once a second, and wakes up for its exact time.
+// Idle schedules thus cost one query per poll.
+//
+// That query misses a schedule whose next run was chosen while the database's clock was ahead. The
+// runner therefore reviews all schedules at the start, when the clock goes back, and once a minute.
+class ScheduleRunner {
+public:
+    using Time = runtime::Time;
+
+    // Called by the service's steps.
+    struct Callbacks {
+        std::function<bool()> may_have_schedules; // nothing is sent while this returns false
+        // The description with which to insert a schedule's jobs. It must outlive the runner.
+        std::function<const TableSpec&(const Schedule&)> description;
+        PushEffectsByTable effects;
+        std::function<void(std::string_view queue, std::size_t jobs)> enqueued;
+        std::function<void(std::string_view text)> warn;
+    };
+
+    // Does not connect. `database` and `clock` must outlive the runner.
+    ScheduleRunner(
+        const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
+        std::string_view table, Callbacks callbacks);
+
+    // Stopping it lets the current transaction finish, but starts no other.
+    [[nodiscard]] runtime::Service& service() noexcept { return service_; }
+
+private:
+    [[nodiscard]] Time step(Time now);
+    // Returns nothing if the schedules cannot be read.
+    [[nodiscard]] RunPlanner::Plan look_ahead(std::size_t wanted, Time now);
+    void watch_clock(Timestamp database_now, Time asked_at);
+    [[nodiscard]] bool needs_review() const;
+    [[nodiscard]] std::vector<UpcomingRun> review();    // returns the schedules to attempt
+    [[nodiscard]] bool attempt(const UpcomingRun& due); // false if the database is unreachable
+    void record_failure(const UpcomingRun& due, const Error& error);
+    void warn_once(const std::string& text);
+
+    const Clock& clock_;
+    const Callbacks callbacks_;
+    ScheduleStore store_;
+    // Read again after a failure, to follow schema changes.
+    std::map<const TableSpec*, ScheduledJobs> jobs_;
+    RunPlanner planner_;
+    bool is_located_ = false;
+    bool expects_runs_ = false; // the next step is for a run, so it reads more than one
+    Time next_poll_{};
+    Time next_review_{};
+    // The least by which the database's clock was ahead of the steady one at the last reading.
+    // Empty if that failed or found no schedule.
+    std::optional<std::chrono::microseconds> clock_offset_;
+    std::map<std::string, int> blocked_tries_; // consecutive ones, by schedule
+    std::set<std::string> warned_;
+    runtime::Service service_;
+};
+
+} // namespace rowq::detail::cron

@@ -1,0 +1,264 @@
+#include "engine/cron/schedule_store.hpp"
+
+#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "engine/cron/definition.hpp"
+#include "engine/cron/timing.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/conflict_retry.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::cron {
+
+namespace {
+
+constexpr std::size_t max_schedule_error_bytes = 1'000;
+
+// Leaves out the calls whose statement the dialect does not need.
+std::vector<db::Call> needed_calls(std::vector<db::Call> calls) {
+    std::erase_if(calls, [](const db::Call& call) { return call.query->empty(); });
+    return calls;
+}
+
+Value to_epoch_ms(std::optional<Timestamp> time) {
+    if (!time) return Null{};
+    return std::int64_t{
+        std::chrono::floor<std::chrono::milliseconds>(*time).time_since_epoch().count()};
+}
+
+// Clamps to the years 1970 to 9999, so that no stored value makes a calculation overflow.
+std::optional<Timestamp> from_epoch_ms(const Value& value) {
+    const auto count = as_integer(value);
+    if (!count) return std::nullopt;
+    return Timestamp(
+        std::chrono::milliseconds(std::clamp<std::int64_t>(*count, 0, 253'402'300'799'000)));
+}
+
+std::string progress_key(const std::string& name) {
+    return fmt::format("{:x}", claim::lock_number({name}));
+}
+
+UpcomingRun to_upcoming_run(std::span<const Value> row) {
+    const auto time = [&](std::size_t column) {
+        return from_epoch_ms(row[column]).value_or(Timestamp());
+    };
+    return {
+        as_text(row[0]).value_or(""), as_integer(row[1]).value_or(0), time(2) - time(3), time(3)};
+}
+
+StoredSchedule to_stored_schedule(std::span<const Value> row) {
+    const auto text = [&](std::size_t column) { return as_text(row[column]).value_or(""); };
+    StoredSchedule stored{
+        .info =
+            {.next_run = from_epoch_ms(row[2]),
+             .last_run = from_epoch_ms(row[5]),
+             .last_job = as_text(row[6]),
+             .last_skipped = from_epoch_ms(row[7]),
+             .error = text(8)},
+        .revision = as_integer(row[1]).value_or(0)};
+    try {
+        stored.info.schedule = decode_definition(text(3));
+    } catch (const Error& error) {
+        stored.is_readable = false;
+        stored.info.error = error.text();
+    }
+    stored.info.schedule.name = text(0);
+    stored.info.schedule.payload = text(4);
+    return stored;
+}
+
+} // namespace
+
+ScheduleStore::ScheduleStore(
+    db::Database& database, std::string_view job_table, db::RunOptions limits)
+    : database_(database), limits_(limits), schema_(database, job_table) {}
+
+control::TableAccess ScheduleStore::locate() {
+    const auto access = schema_.locate(sql::schedules_table);
+    if (access != control::TableAccess::missing) sql_ = sql::ScheduleSql(schema_.statements());
+    return access;
+}
+
+void ScheduleStore::require() {
+    const auto access = locate();
+    schema_.require(access, "a schedule", grants());
+}
+
+std::string ScheduleStore::grants() const { return sql_.grants; }
+
+ScheduleStore::Reading ScheduleStore::find(const std::string& name) {
+    return read_rows(db::make_call(sql_.select_one, {name}));
+}
+
+ScheduleStore::Reading ScheduleStore::find_to_change(const std::string& name) {
+    return read_rows(
+        db::make_call(sql_.select_one, {name}),
+        db::make_call(sql_.select_progress, {progress_key(name)}));
+}
+
+ScheduleStore::Reading ScheduleStore::find_by_last_job(const std::string& id) {
+    return read_rows(db::make_call(sql_.select_by_job, {id}));
+}
+
+ScheduleStore::Reading ScheduleStore::page(const std::string& after, std::size_t limit) {
+    return read_rows(db::make_call(sql_.select_page, {after, static_cast<std::int64_t>(limit)}));
+}
+
+std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit) {
+    const auto rows = read(db::make_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)}));
+    std::vector<UpcomingRun> runs;
+    for (std::size_t i = 0; i < rows.rows(); ++i) runs.push_back(to_upcoming_run(rows.row(i)));
+    return runs;
+}
+
+std::vector<UpcomingRun> ScheduleStore::ahead_of_clock() {
+    const auto rows = read(db::make_call(sql_.select_distant));
+    std::vector<UpcomingRun> runs;
+    for (std::size_t i = 0; i < rows.rows(); ++i) try {
+            auto run = to_upcoming_run(rows.row(i));
+            const Timing timing(decode_definition(as_text(rows.at(i, 4)).value_or("")));
+            if (timing.next(run.now) < run.now + run.due_in) runs.push_back(std::move(run));
+        } catch (const Error&) {
+            continue; // it is left to a process that can read its timing
+        }
+    return runs;
+}
+
+// A paused schedule has no error, because pausing clears it.
+ScheduleStats ScheduleStore::stats() {
+    const auto row = read(db::make_call(sql_.select_stats));
+    const auto at = [&](std::size_t column) { return as_integer(row.at(0, column)).value_or(0); };
+    return {
+        .active = at(1) - at(2),
+        .paused = at(0) - at(1),
+        .failing = at(2),
+        .overdue = std::chrono::milliseconds(std::max<std::int64_t>(at(3), 0))};
+}
+
+bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
+    write(db::make_call(
+        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule),
+                      copy_bytes(schedule.payload)}));
+    return true;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::duplicate) throw;
+    return false;
+}
+
+bool ScheduleStore::redefine(
+    const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next,
+    const std::string& progress) {
+    return write(
+        db::make_call(
+            sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
+                            encode_definition(schedule), copy_bytes(schedule.payload)}),
+        save_progress(stored, progress));
+}
+
+bool ScheduleStore::set_next(
+    const StoredSchedule& stored, std::optional<Timestamp> next, const std::string& progress) {
+    return write(
+        db::make_call(
+            sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}),
+        save_progress(stored, progress));
+}
+
+bool ScheduleStore::remove(const std::string& name) {
+    return write(
+        db::make_call(sql_.remove, {name}),
+        db::make_call(sql_.remove_progress, {progress_key(name)}));
+}
+
+void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
+    write(db::make_call(
+        sql_.record_error,
+        {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
+}
+
+bool ScheduleStore::advance(
+    const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress) {
+    bool advanced = false;
+    const auto work = [&](db::Transaction& transaction) {
+        try {
+            advanced = advance_in(transaction, stored, enqueue, progress);
+        } catch (...) {
+            // The connection goes back to the pool, where it must not keep the short timeout.
+            if (const auto restore = needed_calls({db::make_call(sql_.restore_idle_time)});
+                !restore.empty())
+                static_cast<void>(db::capture_error([&] { return transaction.run(restore); }));
+            throw;
+        }
+        return db::Results{};
+    };
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
+    return advanced;
+}
+
+// The server limits the time between round trips, so that a frozen process loses the lock. The
+// results are tiny, so the server never has to wait until the process reads them.
+bool ScheduleStore::advance_in(
+    db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue,
+    const std::string& progress) const {
+    const auto& name = stored.info.schedule.name;
+    const auto locked = transaction.run(needed_calls(
+        {db::make_call(sql_.limit_idle_time), db::make_call(sql_.lock, {name, stored.revision})}));
+    const bool is_locked = locked.back().rows() > 0;
+    std::vector<db::Call> last;
+    if (is_locked) {
+        const auto state = enqueue(transaction);
+        last.push_back(db::make_call(
+            sql_.advance,
+            {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
+             state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
+        if (!progress.empty()) last.push_back(save_progress(stored, progress));
+    }
+    last.push_back(db::make_call(sql_.restore_idle_time));
+    static_cast<void>(transaction.finish(needed_calls(std::move(last))));
+    return is_locked;
+}
+
+db::Call ScheduleStore::save_progress(
+    const StoredSchedule& stored, const std::string& progress) const {
+    return db::make_call(sql_.save_progress, {progress_key(stored.info.schedule.name), progress});
+}
+
+// The progress is read after the row. If it is newer than the row, no change will apply.
+ScheduleStore::Reading ScheduleStore::read_rows(db::Call call, std::optional<db::Call> progress) {
+    std::vector calls{std::move(call)};
+    if (progress) calls.push_back(*progress);
+    calls.push_back(db::make_call(sql_.select_now));
+    const auto results = database_.read(calls, limits_);
+    Reading reading{from_epoch_ms(results.back().at(0, 0)).value_or(Timestamp()), {}};
+    for (std::size_t i = 0; i < results.front().rows(); ++i) {
+        auto& stored = reading.found.emplace_back(to_stored_schedule(results.front().row(i)));
+        if (progress && results[1].rows() > 0)
+            stored.progress = as_text(results[1].at(0, 0)).value_or("");
+    }
+    return reading;
+}
+
+db::Result ScheduleStore::read(const db::Call& call) {
+    return std::move(database_.read({&call, 1}, limits_).front());
+}
+
+bool ScheduleStore::write(const db::Call& call) {
+    return db::retry_on_conflict(database_, [&] {
+        return database_.write({&call, 1}, limits_).front().affected > 0;
+    });
+}
+
+bool ScheduleStore::write(const db::Call& call, const db::Call& then) {
+    bool changed = false;
+    const auto work = [&](db::Transaction& transaction) {
+        changed = transaction.run({&call, 1}).front().affected > 0;
+        return changed ? transaction.finish({&then, 1}) : db::Results{};
+    };
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
+    return changed;
+}
+
+} // namespace rowq::detail::cron

@@ -1,0 +1,143 @@
+// The LISTEN connection: probing, heartbeats and reconnection.
+#include "engine/notify/listener.hpp"
+
+#include "foundation/base/backoff.hpp"
+#include "storage/sql/dialect.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <random>
+#include <utility>
+
+namespace rowq::detail::notify {
+
+namespace {
+
+using namespace std::chrono_literals;
+using SteadyClock = std::chrono::steady_clock;
+
+// Maximum time to wait for the probe notification that the listener sends to itself.
+constexpr auto probe_timeout = 5'000ms;
+
+// How often the listener checks whether a pooled connection has found the server read-only.
+constexpr auto failover_check_interval = 1'000ms;
+
+Error listener_on_read_only_server() {
+    Error::Details details;
+    details.retryable = true;
+    details.cause = ErrorCause::read_only;
+    return {
+        ErrorCode::listen,
+        "the server is read-only; the listener reconnects until it finds a primary",
+        std::move(details)};
+}
+
+std::string random_channel() {
+    std::random_device random;
+    return fmt::format("rowq_{:08x}{:08x}", random(), random());
+}
+
+} // namespace
+
+Listener::Listener(
+    const runtime::Runtime& runtime, db::Database& database, const std::set<std::string>& channels,
+    std::chrono::milliseconds interval, Callbacks callbacks)
+    : database_(database),
+      channels_(channels),
+      probe_channel_(random_channel()),
+      notify_(sql::dialect_for(database.kind()).notify().value()),
+      read_only_(sql::dialect_for(database.kind()).read_only().value()),
+      interval_(std::clamp(interval, 1'000ms, 30'000ms)),
+      callbacks_(std::move(callbacks)),
+      service_(runtime, [this](auto) { return step(); }) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel).value());
+    listen_.emplace_back(dialect.listen(probe_channel_).value());
+    try {
+        first_session_ = listen();
+    } catch (const Error&) {
+        first_session_ = nullptr; // the first step retries and reports the error
+    }
+    service_.start();
+}
+
+std::unique_ptr<db::Connection> Listener::listen() const {
+    auto session = database_.connect_unpooled();
+    std::vector<db::Call> calls;
+    for (const auto& statement : listen_) calls.push_back(query::bind(statement, {}));
+    calls.push_back(query::bind(read_only_, {}));
+    if (session->run(calls).back().rows() > 0) throw listener_on_read_only_server();
+    return session;
+}
+
+runtime::Time Listener::step() {
+    constexpr Backoff backoff{100ms, 5s};
+    const auto stop = service_.stop_token();
+    const std::stop_callback end(stop, [this] { stopped_.set(); });
+    try {
+        auto session = std::move(first_session_);
+        if (!session) {
+            session = listen();
+            for (const auto& channel : channels_) callbacks_.wake(channel, "");
+        }
+        if (receive(*session, stop)) return runtime::never;
+        // Our test notification did not arrive. One miss may be a stalled server, so fall back to
+        // polling only on the second. Keep trying to listen either way.
+        if (++missed_probes_ == 2) callbacks_.poll_only();
+    } catch (const Error& error) {
+        // Report once per outage, and only if reconnecting immediately has failed too.
+        if (reconnects_ == 1) callbacks_.lost(error);
+        // During a failover, keep the reconnect backoff below one second.
+        if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
+    }
+    const int earlier = reconnects_++;
+    return SteadyClock::now() + (earlier > 0 ? backoff.delay(earlier) : 0us);
+}
+
+// Sends itself a test notification (the probe), then dispatches notifications. Returns true when
+// asked to stop, false if the probe is lost. Throws on a disconnect or a read-only server.
+bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
+    query::Inputs probe;
+    probe.channel = probe_channel_;
+    bool probe_received = false;
+    const auto since = SteadyClock::now();
+    static_cast<void>(session.run(std::array{query::bind(notify_, probe)}));
+    auto next_heartbeat = SteadyClock::now() + std::min(probe_timeout, 2 * interval_);
+    while (!stop.stop_requested()) {
+        if (wake(session.notifications())) {
+            probe_received = true;
+            missed_probes_ = 0;
+            reconnects_ = 0;
+        }
+        if (SteadyClock::now() >= next_heartbeat) {
+            if (!probe_received) return false;
+            // Heartbeat: checks that the server still responds, and that it is still the primary.
+            const std::array calls{query::bind(read_only_, {})};
+            if (session.run(calls, {.limits = {.response = interval_}}).front().rows() > 0) {
+                // The pooled connections in use may all have been opened after the failover.
+                database_.pool()->report_read_only();
+                throw listener_on_read_only_server();
+            }
+            next_heartbeat = SteadyClock::now() + interval_;
+            continue;
+        }
+        const auto now = SteadyClock::now();
+        if (database_.pool()->last_read_only() >= since && now >= since + failover_check_interval)
+            throw listener_on_read_only_server();
+        stopped_.wait(session.socket(), std::min(next_heartbeat, now + failover_check_interval));
+    }
+    return true;
+}
+
+// Wakes each notified queue once. Returns true if the listener's own probe was received.
+bool Listener::wake(const std::vector<db::Notification>& notifications) const {
+    std::set<std::pair<std::string_view, std::string_view>> queues;
+    for (const auto& each : notifications) queues.emplace(each.channel, each.payload);
+    const bool has_probe = queues.erase({probe_channel_, ""}) > 0;
+    for (const auto& [channel, queue] : queues) callbacks_.wake(channel, queue);
+    return has_probe;
+}
+
+} // namespace rowq::detail::notify

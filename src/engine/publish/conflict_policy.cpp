@@ -1,0 +1,25 @@
+#include "engine/publish/conflict_policy.hpp"
+
+namespace rowq::detail {
+
+ConflictDecision decide_conflict(OnConflict policy, std::span<const ExistingJob> existing) {
+    ConflictDecision decision;
+    for (const auto& job : existing) {
+        if (job.gone) continue;
+        const bool misses_change =
+            job.ending || (policy == OnConflict::follow && job.may_skip_work);
+        if (misses_change && job.deferred())
+            decision.set_aside.push_back(&job);
+        else if (misses_change)
+            decision.slot = 1;
+        else if (job.running && policy != OnConflict::keep)
+            decision.slot = policy == OnConflict::replace ? 2 : 1;
+        else if (policy == OnConflict::replace)
+            decision.replaced.push_back(&job);
+        else
+            decision.kept = &job;
+    }
+    return decision;
+}
+
+} // namespace rowq::detail

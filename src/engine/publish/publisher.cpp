@@ -1,0 +1,486 @@
+// The publisher: inserts all jobs of one push in a single transaction.
+#include "engine/notify/notifier.hpp"
+#include "engine/publish/plain_push.hpp"
+#include "engine/publish/push_checks.hpp"
+#include "engine/publish/unique_push.hpp"
+#include "foundation/base/json_object.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/conflict_retry.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/fork.hpp"
+#include "storage/db/handler_transaction.hpp"
+#include "storage/query/shard_map.hpp"
+
+#include <rowq/publisher.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <set>
+#include <utility>
+
+namespace rowq::detail {
+
+namespace {
+
+// Returns the options of one job: its own, and those of the call that it does not set.
+PushOptions merged_options(PushOptions own, const PushOptions& common) {
+    if (!own.delay && !own.due_at) {
+        own.delay = common.delay;
+        own.due_at = common.due_at;
+    }
+    if (!own.priority) own.priority = common.priority;
+    if (!own.kind) own.kind = common.kind;
+    if (!own.partition_key) own.partition_key = common.partition_key;
+    if (own.trace.traceparent.empty()) own.trace = common.trace;
+    if (!own.keep_result) own.keep_result = common.keep_result;
+    if (own.after.empty()) own.after = common.after;
+    if (!own.after_group) own.after_group = common.after_group;
+    if (!own.group) own.group = common.group;
+    if (!own.expires) own.expires = common.expires;
+    own.run_anyway |= common.run_anyway;
+    own.columns.insert(common.columns.begin(), common.columns.end());
+    if (!common.headers) return own;
+    auto members = own.headers ? split_json_object(own.headers->text()) : JsonMembers();
+    if (!members) return own; // ColumnValues reports it
+    for (auto& member : split_json_object(common.headers->text()).value_or(JsonMembers())) {
+        if (std::ranges::count(*members, member.name, &JsonMember::name) == 0)
+            members->push_back(std::move(member));
+    }
+    own.headers = join_json_object(*members);
+    return own;
+}
+
+} // namespace
+
+struct PublisherCore::State {
+    [[nodiscard]] Error with_context(const Error& error) const {
+        return error.at(table.name(), queue.empty() ? table.name() : queue);
+    }
+    [[noreturn]] void reject(std::string_view text) const {
+        throw with_context({ErrorCode::invalid_config, text});
+    }
+    [[nodiscard]] Error as_failure(const Error& error) const;
+    [[nodiscard]] std::shared_ptr<db::Database> open() const;
+    [[nodiscard]] Inserts::Settings check(
+        std::string_view to, const PushOptions& options, std::size_t jobs) const;
+    [[nodiscard]] std::function<void()> wake_callback(const std::string& woken) const;
+
+    // Returns send(options), called inside the middleware if there is any.
+    using Send = std::function<std::vector<Id>(const PushOptions&)>;
+    std::vector<Id> publish(std::size_t count, const PushOptions& options, const Send& send) const;
+    void call_middleware(std::size_t index, PublishCall& call, const Middleware::Next& last) const;
+
+    // A publisher may outlive its broker, and middleware may own a publisher.
+    std::weak_ptr<db::Database> broker_database;
+    std::shared_ptr<const Clock> clock;
+    std::weak_ptr<notify::Notifier> notifier;
+    TableSpec table;
+    std::string queue;
+    std::weak_ptr<Observer> observer;
+    std::vector<std::weak_ptr<Middleware>> middleware = {};
+    PushEffects::Source effects = {};
+    control::TransitionEffects transition_effects = {};
+    std::mutex unique_mutex = {};
+    std::optional<UniqueTable> unique = {}; // set once, by the first unique push
+    // Set once a push has shown that the server reports ids. Until then, ids are checked before the
+    // commit.
+    std::atomic<bool> returns_ids{false};
+    InsertCache inserts = {};
+    std::unique_ptr<query::ShardMap> shards = {}; // used only while a push holds the database
+    db::OwningProcess process = {};
+};
+
+std::shared_ptr<db::Database> PublisherCore::State::open() const {
+    process.check("publisher");
+    if (auto database = broker_database.lock()) return database;
+    throw with_context(
+        {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
+}
+
+Inserts::Settings PublisherCore::State::check(
+    std::string_view to, const PushOptions& options, std::size_t jobs) const {
+    process.check("publisher");
+    try {
+        return checked_settings(sql::dialect_for(open()->kind()), table, to, options, jobs, *clock);
+    } catch (const Error& error) {
+        throw with_context(error);
+    }
+}
+
+void PublisherCore::State::call_middleware(
+    std::size_t index, PublishCall& call, const Middleware::Next& last) const {
+    if (index == middleware.size()) return last();
+    const auto next = middleware[index].lock();
+    if (!next)
+        throw with_context(
+            {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
+    bool called = false;
+    next->publish(call, [&] {
+        if (std::exchange(called, true))
+            reject("middleware called next twice: to retry a push, call push() again");
+        call_middleware(index + 1, call, last);
+    });
+}
+
+std::vector<Id> PublisherCore::State::publish(
+    std::size_t count, const PushOptions& options, const Send& send) const {
+    if (middleware.empty() || count == 0) return send(options);
+    static_cast<void>(open()); // middleware is not called once its broker is gone
+    PublishCall call{table.name(), queue, count, table.has(Role::headers), options};
+    std::optional<std::vector<Id>> ids; // not call.ids, which middleware may change
+    std::optional<Error> failure;
+    call_middleware(0, call, [&] {
+        try {
+            call.ids = ids.emplace(send(call.options));
+        } catch (const Error& error) {
+            failure = error;
+            throw;
+        }
+    });
+    if (ids) return std::move(*ids);
+    // The details tell the caller whether the insert may have been committed after all.
+    if (failure) throw Error(ErrorCode::publish, failure->text(), failure->details());
+    throw with_context(
+        {ErrorCode::publish,
+         "nothing was written, because middleware returned without a successful call of next"});
+}
+
+// Executes one push in the transaction that the caller chose, and wakes its queues.
+class PublisherCore::Push {
+public:
+    Push(
+        State& state, const Destination& to, const EncodeJob& encode,
+        std::vector<Inserts::Settings> settings)
+        : state_(state),
+          to_(to),
+          inserts_{
+              {sql::dialect_for(database_->kind()), state.table},
+              state.inserts,
+              *state.clock,
+              encode,
+              std::move(settings)} {
+        for (const auto& one : inserts_.settings) ++queues_[one.queue];
+        db::inspect_for_client(
+            to_.client, database_->kind(), schema_reader(),
+            [this](const auto& read) { effects_ = state_.effects(inserts_.settings, read); });
+    }
+
+    [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
+    [[nodiscard]] std::vector<PushResult> unique(
+        std::span<const std::string> keys, const UniqueOptions& options);
+
+private:
+    void open_session();
+    [[nodiscard]] PushEffects::Read schema_reader() const;
+    void transact(const db::Database::Work& work, db::RunOptions limits);
+    [[nodiscard]] std::ptrdiff_t jobs_with_keys() const;
+    void choose_node();
+    [[nodiscard]] bool try_nodes(const db::Database::Work& work);
+    [[nodiscard]] const UniqueTable& unique_table();
+    void wake() const;
+    void report_pushed(const std::string& queue, std::size_t count) const;
+
+    State& state_;
+    const Destination& to_;
+    const std::shared_ptr<db::Database> database_ = state_.open();
+    // HandlerTransaction is the only implementation of TxState.
+    db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
+    Inserts inserts_;
+    bool is_remote_ =
+        false; // its jobs go to another Citus node than the one that it is connected to
+    std::shared_ptr<PushEffects> effects_;
+    std::map<std::string, std::size_t> queues_; // with the number of settings that name each
+    std::shared_ptr<notify::Notifier>
+        notifier_; // owns the statement of the session's notifications
+    std::unique_ptr<db::UserSession> session_;
+};
+
+void PublisherCore::Push::open_session() {
+    if (to_.client != nullptr) session_ = db::wrap_client(*to_.client, database_->kind());
+    if (to_.session) {
+        db::check_library(to_.session->library, db::library_of(database_->kind()));
+        if (to_.session->handle == nullptr)
+            throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
+        session_ = database_->wrap_connection(to_.session->handle);
+    }
+    if (session_) notifier_ = state_.notifier.lock();
+    if (!notifier_) return;
+    for (const auto& [queue, jobs] : queues_) {
+        if (auto call = notifier_->transactional_call(state_.table.name(), queue))
+            session_->notifications.push_back(std::move(*call));
+    }
+}
+
+// `limits` apply only to a transaction of rowq's own. Pushes that wait for a unique key must leave a
+// connection free, because the key's holder and lease renewals need one. Only a push that had to
+// wait accepts that limit: running handlers may hold all the connections that it allows.
+void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOptions limits) {
+    if (session_) return db::write_atomically(*session_, work);
+    if (handler_ != nullptr)
+        return static_cast<void>(handler_->run(db::library_of(database_->kind()), work));
+    try {
+        db::retry_on_conflict(*database_, [&] { return database_->transact(work, limits); });
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::lock_not_available || limits.lock.count() == 0 ||
+            sql::capabilities_of(database_->kind()).single_writer)
+            throw;
+        transact(work, {.spare = true});
+    }
+}
+
+// Counts settings, of which one may stand for all jobs.
+std::ptrdiff_t PublisherCore::Push::jobs_with_keys() const {
+    if (!state_.table.keyed()) return 0;
+    return std::ranges::count_if(inserts_.settings, [&](const Inserts::Settings& one) {
+        return one.options.partition_key ||
+               std::ranges::count(
+                   one.columns.shape().columns, state_.table.column(Role::partition_key)) > 0;
+    });
+}
+
+void PublisherCore::Push::choose_node() {
+    auto node = state_.shards->node_for_new_jobs();
+    inserts_.shards = std::move(node.shards);
+    is_remote_ = !node.is_local;
+}
+
+// Jobs without a key may go to any shard, so they avoid a node that fails and a shard that is locked.
+// Returns false if nothing was written.
+bool PublisherCore::Push::try_nodes(const db::Database::Work& work) {
+    if (session_ || handler_ != nullptr || jobs_with_keys() > 0) return false;
+    constexpr int max_tries = 5;
+    const db::RunOptions options{.lock = std::chrono::milliseconds(250), .grows_pool = true};
+    for (int i = 0; i < max_tries; ++i) try {
+            state_.shards->run(inserts_.shards.front(), options, [&](const auto& limits) {
+                return database_->transact(work, limits);
+            });
+            return true;
+        } catch (const Error& error) {
+            if (error.outcome_unknown() || (!error.connection_lost() && !error.retryable())) throw;
+            choose_node();
+        }
+    return false;
+}
+
+void PublisherCore::Push::wake() const {
+    if (effects_ && handler_ != nullptr)
+        handler_->after_commit([effects = effects_] { effects->committed(); });
+    else if (effects_ && !(session_ && session_->in_transaction()))
+        effects_->committed();
+    for (const auto& [queue, jobs] : queues_) {
+        if (handler_ != nullptr)
+            handler_->after_commit(state_.wake_callback(queue));
+        else if (!session_)
+            state_.wake_callback(queue)();
+        else if (!session_->in_transaction())
+            wake_process(state_.table.name(), queue);
+    }
+}
+
+void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t count) const {
+    auto report = [weak = state_.observer, table = state_.table.name(), queue, count] {
+        if (const auto observer = weak.lock())
+            observer->on(
+                {.kind = Event::Kind::pushed,
+                 .subscription = queue.empty() ? table : queue,
+                 .table = table,
+                 .count = count});
+    };
+    if (handler_ != nullptr)
+        handler_->after_commit(std::move(report));
+    else
+        report();
+}
+
+std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
+    if (count == 0) return {};
+    if (state_.shards && jobs_with_keys() < std::ssize(inserts_.settings)) choose_node();
+    std::vector<Id> ids;
+    const IdSink collect = [&](std::size_t, const Id& id) { ids.push_back(id); };
+    PlainPush push(inserts_, count, effects_.get(), sink ? sink : collect);
+    const auto work = [&](db::Transaction& transaction) {
+        ids.clear();
+        // Read the ids before the commit if that step can fail: a trigger may suppress some of the
+        // rows, and a sink may throw. If another node hangs, it must be known not to have committed.
+        const bool at_once =
+            !sink && !effects_ && !is_remote_ &&
+            (inserts_.t.dialect.capabilities().insert_returning ? count == 1
+                                                                : state_.returns_ids.load());
+        push.run(
+            transaction, at_once ? PlainPush::Commit::with_insert : PlainPush::Commit::after_ids);
+        state_.returns_ids = true;
+        return db::Results();
+    };
+    open_session();
+    if (!state_.shards || !try_nodes(work)) transact(work, {.grows_pool = true});
+    wake();
+    for (const auto& [queue, jobs] : queues_)
+        report_pushed(queue, queues_.size() == 1 ? count : jobs);
+    return ids;
+} catch (const Error& error) {
+    throw state_.as_failure(error);
+}
+
+PushEffects::Read PublisherCore::Push::schema_reader() const {
+    return [this](const std::string& text) {
+        const db::Query query(text);
+        const std::array calls{db::make_call(query)};
+        if (handler_ == nullptr || !sql::capabilities_of(database_->kind()).single_writer)
+            return database_->read(calls).front();
+        // The handler may hold the only connection of an in-memory database.
+        return handler_->run("sqlite3", [&](db::Transaction& in) { return in.run(calls); }).front();
+    };
+}
+
+// Reads without the mutex, so concurrent first pushes may each inspect the table.
+const UniqueTable& PublisherCore::Push::unique_table() {
+    std::unique_lock lock(state_.unique_mutex);
+    if (state_.unique) return *state_.unique;
+    lock.unlock();
+    db::inspect_for_client(to_.client, database_->kind(), schema_reader(), [&](const auto& read) {
+        auto opened = UniqueTable::open(database_->kind(), state_.table, read);
+        lock.lock();
+        if (!state_.unique) state_.unique.emplace(std::move(opened));
+    });
+    return state_.unique.value();
+}
+
+std::vector<PushResult> PublisherCore::Push::unique(
+    std::span<const std::string> keys, const UniqueOptions& options) try {
+    if (keys.empty()) return {};
+    open_session();
+    const PushTransaction transaction{
+        [&](const auto& work) {
+            transact(work, {.lock = std::chrono::milliseconds(250), .grows_pool = true});
+        },
+        handler_ != nullptr || session_,
+        handler_ != nullptr || (session_ && session_->in_transaction()),
+        to_.session.has_value(),
+        effects_.get(),
+        state_.transition_effects};
+    auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys, options);
+    std::map<PushOutcome, std::size_t> counts;
+    for (const auto& result : results) ++counts[result.outcome];
+    // A claim may have passed over an existing job while the push had locked it.
+    if (counts.contains(PushOutcome::inserted) || options.on_conflict != OnConflict::keep) wake();
+    for (const auto& [outcome, count] : counts) {
+        if (outcome != PushOutcome::duplicate) report_pushed(state_.queue, count);
+        if (const auto observer = state_.observer.lock())
+            observer->on(
+                {.kind = Event::Kind::unique_push,
+                 .subscription = state_.queue.empty() ? state_.table.name() : state_.queue,
+                 .table = state_.table.name(),
+                 .count = count,
+                 .text = rowq::to_string(outcome)});
+    }
+    return results;
+} catch (const Error& error) {
+    throw state_.as_failure(error);
+}
+
+Error PublisherCore::State::as_failure(const Error& error) const {
+    const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
+    const auto text =
+        error.cause() == ErrorCause::missing_value
+            ? "a NOT NULL column has no value; supply one with PushOptions::columns (--column)"
+            : error.text();
+    return with_context({code, "publishing failed: " + text, error.details()});
+}
+
+std::function<void()> PublisherCore::State::wake_callback(const std::string& woken) const {
+    return [name = table.name(), queue_name = woken, weak_notifier = notifier] {
+        wake_process(name, queue_name);
+        if (const auto open = weak_notifier.lock()) open->schedule(name, queue_name);
+    };
+}
+
+PublisherCore::PublisherCore(
+    Broker& broker, const Description& description, std::string_view queue, bool row_mode)
+    : state_(new State{
+          database_of(broker), clock_of(broker), notifier_of(broker), TableSpec(description),
+          std::string(queue), observer_of(broker)}) {
+    for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
+    const TableSpec& table = state_->table;
+    state_->effects = push_effects_of(broker)(table);
+    state_->transition_effects = control::transition_effects_of(broker, table);
+    if (table.sharded()) state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
+    try {
+        check_destination(table, queue, row_mode);
+    } catch (const Error& error) {
+        throw state_->with_context(error);
+    }
+}
+PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
+PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {
+    PublisherCore previous(std::move(other));
+    state_.swap(previous.state_);
+    return *this;
+}
+PublisherCore::~PublisherCore() {
+    if (state_ && !state_->process.is_current()) db::leak_inherited(state_);
+}
+
+std::vector<Id> PublisherCore::push(
+    const Destination& to, std::size_t count, const EncodeJob& encode, const PushOptions& options,
+    const IdSink& sink, std::span<const JobOptions> each) {
+    return state_->publish(count, options, [&](const PushOptions& chosen) {
+        std::vector settings{state_->check(state_->queue, chosen, count)};
+        if (!each.empty()) settings.clear();
+        for (const auto& [own, queue] : each)
+            settings.push_back(state_->check(
+                queue.empty() ? state_->queue : queue, merged_options(own, chosen), 1));
+        return Push(*state_, to, encode, std::move(settings)).plain(count, sink);
+    });
+}
+
+std::vector<PushResult> PublisherCore::push_unique(
+    const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
+    const UniqueOptions& options) {
+    if (state_->table.sharded())
+        state_->reject(
+            "unique keys are not supported on a table with shards, because no index spans them: keep "
+            "unique jobs in a table that is not distributed");
+    for (const auto& key : keys) {
+        if (key.empty() || key.size() > sql::max_unique_key_bytes || !is_text_id(key))
+            state_->reject(
+                "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
+    }
+    if (options.window.count() < 0 || options.window > max_push_delay)
+        state_->reject("the window of a unique key must be between 0 and 100 years");
+    if (options.window.count() > 0 && options.on_conflict != OnConflict::keep)
+        state_->reject(
+            "a window drops jobs, which replace and follow never do: use the conflict policy keep");
+    std::vector<PushResult> results;
+    state_->publish(keys.size(), options.push, [&](const PushOptions& chosen) {
+        results = Push(*state_, to, encode, {state_->check(state_->queue, chosen, keys.size())})
+                      .unique(keys, options);
+        std::vector<Id> ids;
+        for (const auto& result : results) ids.push_back(result.id);
+        return ids;
+    });
+    return results;
+}
+
+void PublisherCore::wake() const {
+    if (state_->process.is_current()) state_->wake_callback(state_->queue)();
+}
+
+InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
+    if (options.keep_result || options.group || options.after_group || !options.after.empty() ||
+        options.expires)
+        state_->reject(
+            "one statement cannot push a job with a result, parents, a group or a deadline: push it through a ClientSession");
+    const auto shape = state_->check(state_->queue, options, 1).columns.shape();
+    const auto& dialect = sql::dialect_for(state_->open()->kind());
+    InsertStatement text{
+        dialect.with_native_placeholders(
+            sql::insert_jobs({dialect, state_->table}, shape, 1).text()),
+        {}};
+    for (const auto& column : sql::written_columns(state_->table, shape))
+        text.columns.emplace_back(column.name);
+    return text;
+}
+
+} // namespace rowq::detail

@@ -1,0 +1,101 @@
+#include "features/workflow/effects.hpp"
+
+#include "engine/control/shared_state.hpp"
+#include "features/workflow/wakeups.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+namespace {
+
+// The error of a job's result, for the events that always have the same one.
+std::optional<std::string> fixed_error(const lifecycle::Transition& transition) {
+    using enum lifecycle::Event;
+    switch (transition.event) {
+    case drop: return "its handler has dropped it";
+    case remove: return "an operator has deleted it";
+    case replace:
+    case replace_member: return "a unique push has replaced it";
+    default: break;
+    }
+    const auto reserved = lifecycle::reserved_error(transition.to.value());
+    return reserved.empty() ? std::nullopt : std::optional(std::string(reserved));
+}
+
+void add_result(
+    Store& store, const lifecycle::Transition& transition, const StoredJob& job,
+    EventDetails details, Effects& effects) {
+    const auto& sql = store.statements();
+    const auto now = store.now();
+    const auto keep = job.marker.keep_result.value();
+    const auto state = transition.effects.result.value();
+    const bool is_revived = state == ResultState::pending;
+    if (auto error = fixed_error(transition)) details.value = std::move(error);
+    const Promise result{
+        .scope = scope::of(scope::job, rowq::to_string(job.id)),
+        .state = state,
+        .value = std::move(details.value),
+        .changed_at = now,
+        .keep = keep,
+        .check_at = now + (is_revived ? default_keep_result : keep),
+        .queue = is_revived ? "" : job.queue, // a redrive also applies in a dead-letter queue
+        .note = std::move(details.note)};
+    effects.push_back(Store::insert(sql.resolve_promises, result));
+    wake_waiters(store, result.scope, effects);
+    const auto& group = job.marker.group;
+    if (group.empty()) return;
+    wake_waiters(store, scope::of(scope::group, group), effects);
+    if (transition.effects.leaves_job_group)
+        effects.push_back(
+            store.bound(sql.leave_group({.scope = result.scope, .group = group}, now)));
+}
+
+// A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.
+bool can_open(Store& store, const control::InspectSchema& inspect) try {
+    store.statements(inspect);
+    return true;
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+    return false;
+}
+
+} // namespace
+
+void add_event_effects(
+    Store& store, lifecycle::Event event, const StoredJob& job, Effects& effects,
+    EventDetails details) {
+    const auto* transition = lifecycle::find(job.state, event);
+    if (transition == nullptr) return;
+    const auto& sql = store.statements();
+    const auto& wanted = transition->effects;
+    const auto key = rowq::to_string(job.id);
+    if (wanted.result && job.marker.keep_result)
+        add_result(store, *transition, job, std::move(details), effects);
+    if (wanted.ends_waits)
+        effects.push_back(store.bound(sql.end_waits(key, store.now() + recheck_interval)));
+    if (wanted.rechecks_waits && (job.has_wait_mark || transition->to == lifecycle::State::waiting))
+        recheck_job(store, key, effects);
+    if (wanted.lifts_deadline && job.marker.expires_at)
+        effects.push_back(store.start_record(key, job.incarnation));
+}
+
+control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
+    if (store->described().sharded()) return {};
+    return [store = std::move(store)](
+               lifecycle::Event event, std::span<const StoredJob> jobs,
+               const control::InspectSchema& inspect) {
+        Effects effects;
+        for (const auto& job : jobs) {
+            if (!job.marker.keep_result && !job.marker.expires_at && !job.has_wait_mark) continue;
+            if (!can_open(*store, inspect)) break;
+            add_event_effects(*store, event, job, effects);
+        }
+        // Only consecutive inserts into one table are merged. Other statements may rely on them.
+        std::ranges::stable_sort(
+            effects, std::greater(), [](const auto& one) { return one.inserts.get(); });
+        return effects;
+    };
+}
+
+} // namespace rowq::detail::workflow

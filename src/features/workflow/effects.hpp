@@ -1,0 +1,23 @@
+// Turns the effects that lifecycle/transitions.hpp gives an event into statements. Workers, operators,
+// unique pushes, retention and the resolver all get them here.
+#pragma once
+
+#include "features/workflow/store.hpp"
+
+namespace rowq::detail::workflow {
+
+// What only the cause of an event knows. See the members of Promise.
+struct EventDetails {
+    std::optional<std::string> value = {};
+    std::string note = {};
+};
+
+// `job` is as it was before the event. Adds nothing if its state does not allow the event.
+void add_event_effects(
+    Store& store, lifecycle::Event event, const StoredJob& job, Effects& effects,
+    EventDetails details = {});
+
+// The result touches the control tables only for a job that has a marker or a wait mark.
+[[nodiscard]] control::TransitionEffects transition_effects(std::shared_ptr<Store> store);
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,296 @@
+// The push of jobs that keep a result, have parents or a deadline, or belong to a group.
+#include "features/workflow/run.hpp"
+#include "features/workflow/wakeups.hpp"
+#include "features/workflow/workflow.hpp"
+#include "foundation/base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+namespace {
+
+bool has_parents(const PushOptions& options) {
+    return !options.after.empty() || options.after_group;
+}
+
+bool is_plain(const PushOptions& options) {
+    return !options.keep_result && !options.group && !has_parents(options) && !options.run_anyway &&
+           !options.expires;
+}
+
+// A dependent is inserted as waiting. If its parents turn out to be done, it is woken before the commit.
+class WorkflowPush final : public PushEffects {
+public:
+    WorkflowPush(
+        std::shared_ptr<Store> store, std::vector<Inserts::Settings>& settings, const Read& read)
+        : store_(std::move(store)), sql_(store_->statements(read)) {
+        std::vector<Inserts::Settings> marked;
+        for (const auto& one : settings) {
+            auto options = one.options;
+            const auto& plan = plans_.emplace_back(is_plain(options) ? Plan() : plan_for(one));
+            if (!is_plain(options))
+                options.headers =
+                    plan.marker.added_to(options.headers ? options.headers->text() : "{}");
+            if (plan.marker.has_parents) options.due_at = lifecycle::waiting_time;
+            marked.push_back({one.queue, options, {store_->described(), one.queue, options, 1}});
+        }
+        settings = std::move(marked);
+    }
+
+    claim::Effects effects_for(db::Transaction& in, std::span<const Job> jobs) override {
+        std::set<std::string> groups, parents;
+        Names dependents;
+        for (const auto& job : jobs) {
+            const auto& plan = plan_of(job);
+            if (!plan.marker.group.empty()) groups.insert(plan.marker.group);
+            parents.insert(plan.parents.begin(), plan.parents.end());
+            if (plan.marker.has_parents) dependents.push_back(store_->key_of(job.id));
+        }
+        Effects effects;
+        for (const auto& group : groups) join_group(in, group);
+        const Names parent_scopes(parents.begin(), parents.end());
+        // A promise under such a parent's id is that of an earlier job.
+        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_scopes))
+            store_->reject_unknown(plain);
+        const auto known = hold(in, parent_scopes);
+        for (const auto& one : parents) {
+            if (!known.contains(one) ||
+                (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
+                store_->reject_unknown(one);
+        }
+        for_each_page(dependents, [&](auto page) { // left by earlier jobs with these ids
+            for (const auto& wait :
+                 WorkflowSql::read_waits(store_->read(in, sql_.waits_of(page, false))))
+                effects.push_back(store_->bound(sql_.remove(wait)));
+        });
+        for (const auto& job : jobs) add_promise(job, effects);
+        for (const auto& job : jobs) add_waits(job, known, effects);
+        for (const auto& job : jobs) {
+            if (const auto deadline = plan_of(job).marker.expires_at)
+                watch_deadline(*store_, store_->key_of(job.id), *deadline, now_, effects);
+        }
+        if (pusher_) link_to_pusher(*pusher_, jobs, effects);
+        return effects;
+    }
+
+    // The job group would not wait for an existing job that is not its member.
+    void check_duplicates(db::Transaction& in, std::span<const Id> kept) override {
+        const auto& group = plans_.front().marker.group;
+        if (group.empty()) return;
+        Names scopes;
+        for (const auto& id : kept) scopes.push_back(scope::of(scope::job, store_->key_of(id)));
+        auto known = hold(in, scopes);
+        for (const auto& one : scopes) {
+            if (known[one].group != group)
+                store_->reject(fmt::format(
+                    "job {} has this unique key but is not a member of the job group \"{}\", which would "
+                    "not wait for it: put the group's name into the key",
+                    scope::subject(one), group));
+        }
+    }
+
+    void committed() noexcept override { resolve_now(*store_, rechecks_); }
+
+private:
+    struct Plan {
+        Marker marker = {};
+        Names parents = {}; // scopes
+        Wait::Relation relation = {};
+        Timestamp due_at = {};
+        std::string queue = {}, kind = {};
+    };
+
+    [[nodiscard]] const Plan& plan_of(const Job& job) const {
+        return plans_[plans_.size() > 1 ? job.index : 0];
+    }
+
+    [[nodiscard]] Timestamp due_time(const PushOptions& options) const {
+        return options.due_at.value_or(now_ + options.delay.value_or(std::chrono::seconds(0)));
+    }
+
+    void check(const PushOptions& options) const {
+        const auto& table = sql_.table().table;
+        if (!table.has(Role::headers))
+            store_->reject(
+                "a job with a result, parents, a group or a deadline is marked by a header, "
+                "but the table's description has no headers column: add one");
+        if (options.keep_result)
+            store_->check_duration("the time to keep a result", *options.keep_result);
+        if (options.expires) store_->require_steps();
+        for (const auto& group : {options.group, options.after_group}) {
+            if (group) store_->check_name("a job group", *group);
+        }
+        if (options.run_anyway && !has_parents(options))
+            store_->reject(
+                "run_anyway (--run-anyway) is for a job with parents: name them, or omit it");
+        if (!has_parents(options)) return;
+        store_->require_waiting();
+        if (options.after.size() > max_parents)
+            store_->reject(
+                fmt::format("a job can have at most {} parents: use a job group", max_parents));
+        if (options.group && options.group == options.after_group)
+            store_->reject("a job cannot wait for a group of which it is a member");
+        if (!options.run_anyway && !table.has_dead_state())
+            store_->reject(
+                "a job dies with its parent, but this table cannot mark jobs as dead: describe "
+                "a failed_at column or a dead status, or set run_anyway (--run-anyway)");
+    }
+
+    [[nodiscard]] Plan plan_for(const Inserts::Settings& settings) const {
+        const auto& options = settings.options;
+        check(options);
+        Plan plan{
+            .marker =
+                {.keep_result = options.keep_result,
+                 .result_is_optional = options.group && !options.keep_result,
+                 .has_parents = has_parents(options),
+                 .group = options.group.value_or("")},
+            .relation = options.run_anyway ? Wait::Relation::after_any : Wait::Relation::after,
+            .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_time(options), now_),
+            .queue = settings.queue,
+            .kind = shortened(options.kind.value_or(""), max_name_bytes)};
+        if (plan.marker.result_is_optional) plan.marker.keep_result = default_keep_result;
+        if (options.expires) {
+            plan.marker.expires_at = now_ + *options.expires;
+            plan.marker.table = sql::lower(store_->described().relation());
+        }
+        for (const auto& parent : options.after) {
+            auto name = scope::of(scope::job, store_->key_of(parent));
+            if (std::ranges::count(plan.parents, name) == 0)
+                plan.parents.push_back(std::move(name));
+        }
+        if (options.after_group)
+            plan.parents.push_back(scope::of(scope::group, *options.after_group));
+        return plan;
+    }
+
+    // A member that adds others is pending until they have been committed, so its group cannot be
+    // complete in between.
+    void join_group(db::Transaction& in, const std::string& name) const {
+        const Names key{scope::of(scope::group, name)};
+        const Effects calls{
+            store_->open_group(name),
+            store_->bound(sql_.select_promises(key, false, WorkflowSql::Lock::shared))};
+        const auto found = WorkflowSql::read_promises(in.run(claim::effect_calls(calls))[1]);
+        const auto state = found.empty() ? ResultState::deleted : found.front().state;
+        if (state == ResultState::pending) return;
+        if (state == ResultState::done && has_unfinished_member(in, name)) return;
+        store_->reject(fmt::format(
+            "the job group \"{}\" is {}, and takes no more members: use a new name", name,
+            state == ResultState::cancelled ? "cancelled" : "complete"));
+    }
+
+    // Plain SQL may have revived a member without changing its promise. On a server, the broker looks
+    // for that, because an application's client cannot send a list of ids.
+    [[nodiscard]] bool has_unfinished_member(db::Transaction& in, const std::string& group) const {
+        if (store_->read(in, sql_.sample_members(group, std::array{ResultState::pending}, 1))
+                .rows() > 0)
+            return true;
+        Reader reader(*store_, sql_.table().dialect.capabilities().single_writer ? &in : nullptr);
+        const auto member = reader.find_blocking_member(group);
+        return member && member->state == ResultState::pending;
+    }
+
+    // Keeps retention away until the commit. On MySQL, the second read takes the locks, and also sees
+    // the parents that are newer than the caller's snapshot.
+    [[nodiscard]] Promises hold(db::Transaction& in, Names scopes) const {
+        Promises known;
+        const auto read = [&](WorkflowSql::Lock lock) {
+            for_each_page(scopes, [&](auto page) {
+                for (const auto& one : page) known.erase(one);
+                for (const auto& one : WorkflowSql::read_promises(
+                         store_->read(in, sql_.select_promises(page, false, lock))))
+                    known[one.scope] = one;
+            });
+        };
+        read(WorkflowSql::Lock::against_deletion);
+        std::erase_if(scopes, [&](const std::string& one) {
+            return known.contains(one) && known.at(one).state == ResultState::pending;
+        });
+        if (const auto can = sql_.table().dialect.capabilities();
+            !can.key_share_locks && !can.single_writer)
+            read(WorkflowSql::Lock::shared);
+        return known;
+    }
+
+    void add_promise(const Job& job, Effects& effects) const {
+        const auto& plan = plan_of(job);
+        if (!plan.marker.keep_result) return;
+        const auto now = store_->now();
+        effects.push_back(Store::insert(
+            sql_.replace_promises, Promise{
+                                       .scope = scope::of(scope::job, store_->key_of(job.id)),
+                                       .changed_at = now,
+                                       .keep = *plan.marker.keep_result,
+                                       .check_at = now + default_keep_result,
+                                       .ordinal = store_->next_serial(),
+                                       .group = plan.marker.group,
+                                       .queue = plan.queue,
+                                       .kind = plan.kind}));
+    }
+
+    void add_waits(const Job& job, const Promises& known, Effects& effects) {
+        const auto& plan = plan_of(job);
+        if (plan.parents.empty()) return;
+        const bool is_ready = std::ranges::all_of(plan.parents, [&](const std::string& one) {
+            return one.starts_with(scope::job) && known.at(one).state == ResultState::done;
+        });
+        Wait wait{
+            .job = store_->key_of(job.id),
+            .relation = plan.relation,
+            .version = is_ready ? 0 : store_->next_serial(),
+            .due_at = plan.due_at,
+            .check_at = is_ready ? now_ + recheck_interval : never_checked};
+        for (const auto& parent : plan.parents) {
+            if (parent == scope::of(scope::job, wait.job))
+                store_->reject("a job cannot be its own parent");
+            wait.scope = parent;
+            ++wait.ordinal;
+            effects.push_back(Store::insert(sql_.replace_waits, wait));
+        }
+        if (is_ready)
+            return effects.push_back(store_->bound(
+                sql_.change_job(lifecycle::State::due), {.id = job.id, .due_at = plan.due_at}));
+        recheck_job(*store_, wait.job, effects);
+        if (rechecks_.size() < page_size) rechecks_.insert(scope::of(recheck_prefix, wait.job));
+    }
+
+    // A job that pushes children in a step may await them much later.
+    void link_to_pusher(const Id& pusher, std::span<const Job> jobs, Effects& effects) const {
+        std::set<std::string> linked;
+        Wait wait{.job = store_->key_of(pusher), .check_at = store_->now() + recheck_interval};
+        for (const auto& job : jobs) {
+            const auto& marker = plan_of(job).marker;
+            if (!marker.keep_result) continue;
+            wait.scope = marker.group.empty() ? scope::of(scope::job, store_->key_of(job.id))
+                                              : scope::of(scope::group, marker.group);
+            wait.ordinal = store_->next_serial();
+            if (linked.insert(wait.scope).second)
+                effects.push_back(Store::insert(sql_.add_waits, wait));
+        }
+    }
+
+    const std::shared_ptr<Store> store_;
+    const WorkflowSql& sql_;
+    const Timestamp now_ = store_->now();
+    const std::optional<Id> pusher_ = Run::in_step(store_->described().name());
+    std::vector<Plan> plans_; // like Inserts::settings
+    std::set<std::string> rechecks_;
+};
+
+} // namespace
+
+PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
+    return [store](std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
+        return std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)
+                   ? nullptr
+                   : std::make_shared<WorkflowPush>(store, settings, read);
+    };
+}
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,307 @@
+#include "features/workflow/reader.hpp"
+
+#include "features/workflow/wakeups.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+constexpr std::size_t all_members = INT32_MAX;
+
+db::Result Reader::read(const sql::Statement& statement) {
+    return in_ != nullptr ? store_.read(*in_, statement) : store_.read(statement);
+}
+
+std::vector<Id> Reader::ids_of(const Names& keys) const {
+    std::vector<Id> ids;
+    for (const auto& key : keys) {
+        if (auto id = query::canonical_id(sql_.table(), key)) ids.push_back(std::move(*id));
+    }
+    return ids;
+}
+
+StoredJobs Reader::jobs(const Names& keys, std::string_view dead_letter_table) {
+    StoredJobs found;
+    for_each_page(ids_of(keys), [&](auto page) {
+        found.merge(store_.read_jobs(read(sql_.select_jobs(page, {}, dead_letter_table))));
+    });
+    return found;
+}
+
+bool Reader::sees_all_jobs() {
+    if (!sees_all_jobs_) {
+        const auto select = sql_.control().dialect().row_security(store_.described());
+        sees_all_jobs_ = !select || read(*select).rows() == 0;
+    }
+    return *sees_all_jobs_;
+}
+
+std::map<std::string, std::vector<Wait>> Reader::active_waits(const Names& jobs) {
+    std::map<std::string, std::vector<Wait>> found;
+    for_each_page(jobs, [&](auto page) {
+        for (const auto& wait : WorkflowSql::read_waits(read(sql_.waits_of(page, true))))
+            found[wait.job].push_back(wait);
+    });
+    return found;
+}
+
+std::set<std::string> Reader::started(const StoredJobs& jobs) {
+    Names scopes;
+    for (const auto& job : jobs) scopes.push_back(scope::of(scope::steps, job.first));
+    std::set<std::string> found;
+    for (const auto& step : stored(scopes, false)) {
+        const auto job = jobs.find(scope::subject(step.scope));
+        if (job != jobs.end() && StepName::may_belong_to(step.name, job->second.incarnation))
+            found.insert(job->first);
+    }
+    return found;
+}
+
+std::vector<Promise> Reader::stored(const Names& scopes, bool with_values) {
+    std::vector<Promise> found;
+    for_each_page(scopes, [&](auto page) {
+        auto some = WorkflowSql::read_promises(read(sql_.select_promises(page, with_values)));
+        std::ranges::move(some, std::back_inserter(found));
+    });
+    return found;
+}
+
+// A description without the headers column cannot tell.
+bool Reader::keeps_result(const Marker& marker) const {
+    return marker.keep_result || sql_.table().find(Role::headers) == nullptr;
+}
+
+// Empty if the promise agrees with the job's row, which is null if there is none.
+std::optional<Promise> Reader::corrected(const Promise& promise, const StoredJob* job) const {
+    Promise wanted = promise;
+    wanted.state = lifecycle::result_of(job != nullptr ? job->state : lifecycle::State::deleted);
+    if ((wanted.state == ResultState::pending) == (promise.state == ResultState::pending))
+        return std::nullopt;
+    wanted.value.reset();
+    if (job == nullptr) {
+        wanted.value = "its row was deleted, or a worker that keeps no results has finished it";
+    } else if (wanted.state == ResultState::pending) {
+        // A dead letter looks unfinished, and so does a dead job if the description omits its mark.
+        const bool may_be_dead = promise.note.empty() ? !store_.described().has_dead_state() &&
+                                                            promise.state != ResultState::deleted
+                                                      : job->queue == promise.note;
+        if (may_be_dead) return std::nullopt;
+    } else if (wanted.state != ResultState::done) {
+        wanted.value = job->error;
+    }
+    wanted.note.clear();
+    wanted.changed_at = store_.now();
+    wanted.check_at = wanted.changed_at + wanted.keep;
+    return wanted;
+}
+
+// A transition may commit between the reading of a promise and that of the row. So a difference
+// counts only if the promise is still the same afterwards.
+void Reader::compare_with_jobs(std::span<Promise> promises, bool with_values) {
+    std::map<std::string, Promise*> open;
+    Names keys, differing;
+    for (auto& one : promises) {
+        if (!one.scope.starts_with(scope::job) || one.state == ResultState::done ||
+            one.state == ResultState::dropped)
+            continue;
+        open[one.scope] = &one;
+        keys.push_back(scope::subject(one.scope));
+    }
+    const auto rows = jobs(keys);
+    Promises wanted;
+    for (const auto& [name, promise] : open) {
+        const auto row = rows.find(scope::subject(name));
+        const bool exists = row != rows.end() && keeps_result(row->second.marker);
+        if (auto other = corrected(*promise, exists ? &row->second : nullptr))
+            wanted[differing.emplace_back(name)] = std::move(*other);
+    }
+    for (auto& current : stored(differing, with_values)) {
+        Promise& promise = *open.at(current.scope);
+        const Promise& other = wanted.at(current.scope);
+        if (current.state != promise.state || current.changed_at != promise.changed_at) {
+            promise = std::move(current);
+        } else if (other.state != ResultState::deleted || sees_all_jobs()) {
+            corrections_[other.scope] = {promise.state, other};
+            promise = other;
+        }
+    }
+}
+
+void Reader::add_corrections(Effects& effects) const {
+    for (const auto& [name, correction] : corrections_) {
+        effects.push_back(store_.bound(sql_.change_state(correction.wanted, correction.stored)));
+        wake_waiters(store_, name, effects);
+        if (const auto& group = correction.wanted.group; !group.empty())
+            wake_waiters(store_, scope::of(scope::group, group), effects);
+    }
+}
+
+Promises Reader::promises(const Names& scopes, bool with_values) {
+    const std::set distinct(scopes.begin(), scopes.end());
+    auto found = stored({distinct.begin(), distinct.end()}, with_values);
+    compare_with_jobs(found, with_values);
+    Promises by_scope;
+    for (auto& one : found) {
+        auto& entry = by_scope[one.scope];
+        entry = std::move(one);
+    }
+    return by_scope;
+}
+
+// promises() has already compared the pending ones with their rows.
+void Reader::omit_reused_ids(Promises& promises) {
+    Names ended;
+    for (const auto& [name, promise] : promises) {
+        if (promise.state != ResultState::pending) ended.push_back(name);
+    }
+    for (const auto& name : jobs_without_result(ended)) promises.erase(name);
+}
+
+Names Reader::jobs_without_result(const Names& scopes) {
+    Names keys, found;
+    for (const auto& one : scopes) {
+        if (one.starts_with(scope::job)) keys.push_back(scope::subject(one));
+    }
+    for_each_page(ids_of(keys), [&](auto page) {
+        const auto select = sql_.select_markers(page);
+        const auto rows = read(select);
+        for (std::size_t i = 0; i < rows.rows(); ++i) {
+            const auto id = query::decode_id(select, rows.at(i, 0));
+            if (id && !keeps_result(Marker::in(rows.at(i, 1))))
+                found.push_back(scope::of(scope::job, rowq::to_string(*id)));
+        }
+    });
+    return found;
+}
+
+// Returns up to `limit` for each state.
+std::vector<Promise> Reader::unsuccessful_members(const std::string& group, std::size_t limit) {
+    using enum ResultState;
+    constexpr std::array states{pending, dropped, dead, cancelled, deleted, expired};
+    const auto as_stored =
+        WorkflowSql::read_promises(read(sql_.sample_members(group, states, limit)));
+    auto members = as_stored;
+    compare_with_jobs(members);
+    // A member that has ended since then may have added others, so the result stays one snapshot.
+    for (std::size_t i = 0; i < members.size(); ++i) {
+        if (!was_corrected(members[i].scope)) members[i] = as_stored[i];
+    }
+    return members;
+}
+
+std::optional<Promise> Reader::find_blocking_member(const std::string& group) {
+    auto members = unsuccessful_members(group, all_members);
+    std::erase_if(members, [](const Promise& one) { return one.state == ResultState::done; });
+    if (members.empty()) return std::nullopt;
+    return std::ranges::min(members, {}, &Promise::state);
+}
+
+// Members update no shared counter, which would serialise them. One pending or failed member is enough
+// to judge a group, unless its promise turns out to be out of date.
+Promises Reader::blocking_members(const Names& group_scopes) {
+    Promises by_group;
+    Names members;
+    for_each_page(group_scopes, [&](auto page) {
+        const auto rows = read(sql_.blocking_members(page));
+        for (std::size_t i = 0; i < rows.rows(); ++i) {
+            const auto member = as_text(rows.at(i, 1));
+            if (!member) continue;
+            by_group[as_text(rows.at(i, 0)).value_or("")] = {
+                .scope = members.emplace_back(member->substr(1)),
+                .state = static_cast<ResultState>(member->front() - '0')};
+        }
+    });
+    static_cast<void>(promises(members));
+    for (const auto& group : group_scopes) {
+        if (!by_group.contains(group) || !was_corrected(by_group[group].scope)) continue;
+        by_group.erase(group);
+        if (auto member = find_blocking_member(scope::subject(group)))
+            by_group[group] = std::move(*member);
+    }
+    return by_group;
+}
+
+Promises Reader::outcomes(const Names& scopes) {
+    auto found = promises(scopes);
+    Names closed;
+    for (const auto& [name, group] : found) {
+        if (name.starts_with(scope::group) && group.state != ResultState::pending)
+            closed.push_back(name);
+    }
+    for (const auto& [name, member] : blocking_members(closed)) {
+        Promise& group = found.at(name);
+        if (member.state == ResultState::pending) {
+            group.state = ResultState::pending;
+        } else if (group.state == ResultState::done) {
+            group.state = ResultState::dead;
+            group.value = fmt::format(
+                "its member {} is {}", scope::subject(member.scope), rowq::to_string(member.state));
+        }
+    }
+    return found;
+}
+
+std::vector<JobResult> Reader::results(const Names& scopes, const Promises& found) {
+    std::vector<JobResult> all;
+    for (const auto& one : scopes) {
+        if (!found.contains(one)) store_.reject_unknown(one);
+        all.push_back(store_.result_of(found.at(one)));
+    }
+    return all;
+}
+
+std::vector<JobResult> Reader::group_results(const std::string& name) {
+    auto members = WorkflowSql::read_promises(read(sql_.select_members(name, true)));
+    if (members.empty()) static_cast<void>(group(name));
+    compare_with_jobs(members, true);
+    std::ranges::sort(members, {}, &Promise::ordinal);
+    std::vector<JobResult> all;
+    for (auto& member : members) all.push_back(store_.result_of(std::exchange(member, {})));
+    return all;
+}
+
+GroupStatus Reader::group(const std::string& name) {
+    const auto key = scope::of(scope::group, name);
+    const auto own = stored({key}, false);
+    if (own.empty() || own.front().state == ResultState::deleted) store_.reject_unknown(key);
+    return census(own.front()).status;
+}
+
+// Compares the newest members with their rows, and all of them if plain SQL has changed any of those.
+Reader::Census Reader::census(const Promise& group) {
+    using enum ResultState;
+    Census found{
+        {scope::subject(group.scope), group.state != pending, group.state == cancelled},
+        group.changed_at};
+    auto& status = found.status;
+    const auto count_of = [&](ResultState state) -> std::int64_t& {
+        return state == pending ? status.pending : state == done ? status.done : status.failed;
+    };
+    const auto counts = read(sql_.count_members(status.name));
+    for (std::size_t i = 0; i < counts.rows(); ++i) {
+        count_of(static_cast<ResultState>(as_integer(counts.at(i, 0)).value_or(0))) +=
+            as_integer(counts.at(i, 1)).value_or(0);
+        found.changed_at =
+            std::max(found.changed_at, clamped_time<std::chrono::microseconds>(counts.at(i, 2)));
+    }
+    if (status.pending + status.failed == 0) return found;
+    Reader sample(store_, in_); // has only the corrections that these counts lack
+    auto members = sample.unsuccessful_members(status.name, page_size);
+    if (!sample.corrections_.empty() && members.size() >= page_size)
+        members = sample.unsuccessful_members(status.name, all_members);
+    for (const auto& [name, correction] : sample.corrections_) {
+        count_of(correction.stored) = std::max<std::int64_t>(0, count_of(correction.stored) - 1);
+        ++count_of(correction.wanted.state);
+    }
+    for (const auto& member : members) {
+        if (member.state == pending && found.pending_members.size() < page_size)
+            found.pending_members.push_back(member.scope);
+    }
+    return found;
+}
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,81 @@
+// Reads promises, waits and their jobs. It never writes.
+//
+// rowq changes a job and its promise in one transaction. But plain SQL and other programs also end,
+// delete and revive jobs, and know nothing of promises. So a promise that is not final is compared with
+// its job's row, and the caller gets what the row says. The resolver and retention store these
+// corrections; no other caller does.
+#pragma once
+
+#include "features/workflow/store.hpp"
+
+namespace rowq::detail::workflow {
+
+// Make one for each operation. Not thread safe.
+class Reader {
+public:
+    // `in`: the transaction to read in, if not on any connection.
+    explicit Reader(Store& store, db::Transaction* in = nullptr) : store_(store), in_(in) {}
+
+    [[nodiscard]] db::Result read(const sql::Statement& statement);
+    [[nodiscard]] StoredJobs jobs(const Names& keys, std::string_view dead_letter_table = {});
+    // False if row-level security applies, so that a job that is not found may exist.
+    [[nodiscard]] bool sees_all_jobs();
+    [[nodiscard]] std::map<std::string, std::vector<Wait>> active_waits(const Names& jobs);
+    // Returns those of the jobs whose deadline no longer applies.
+    [[nodiscard]] std::set<std::string> started(const StoredJobs& jobs);
+
+    // Returns those that exist. Not for steps.
+    [[nodiscard]] Promises promises(const Names& scopes, bool with_values = false);
+    // Like promises(), but a group is `pending` until it is complete, and `done` only if it has
+    // succeeded. Otherwise its value says why not.
+    [[nodiscard]] Promises outcomes(const Names& scopes);
+    // Removes the results whose id now belongs to a job that keeps none, as after TRUNCATE. Use it
+    // where a user names a job. A wait still means the job that had the id when the wait began.
+    void omit_reused_ids(Promises& promises);
+    // Returns the scopes whose job is in the table and keeps no result.
+    [[nodiscard]] Names jobs_without_result(const Names& scopes);
+
+    // These three throw `not_found`.
+    [[nodiscard]] std::vector<JobResult> results(const Names& scopes, const Promises& found);
+    [[nodiscard]] std::vector<JobResult> group_results(const std::string& name);
+    [[nodiscard]] GroupStatus group(const std::string& name);
+
+    struct Census {
+        GroupStatus status;
+        Timestamp changed_at;       // when the group or a member last did
+        Names pending_members = {}; // the newest few hundred
+    };
+    [[nodiscard]] Census census(const Promise& group);
+    // Returns a pending member, or else a failed one, after reading all members that are not done.
+    [[nodiscard]] std::optional<Promise> find_blocking_member(const std::string& group);
+
+    [[nodiscard]] bool was_corrected(const std::string& scope) const {
+        return corrections_.contains(scope);
+    }
+    // Adds the statements that store the corrections so far, and that wake their waiters.
+    void add_corrections(Effects& effects) const;
+
+private:
+    struct Correction {
+        ResultState stored;
+        Promise wanted;
+    };
+
+    [[nodiscard]] std::vector<Id> ids_of(const Names& keys) const;
+    [[nodiscard]] std::vector<Promise> stored(const Names& scopes, bool with_values);
+    [[nodiscard]] bool keeps_result(const Marker& marker) const;
+    [[nodiscard]] std::optional<Promise> corrected(
+        const Promise& promise, const StoredJob* job) const;
+    void compare_with_jobs(std::span<Promise> promises, bool with_values = false);
+    [[nodiscard]] std::vector<Promise> unsuccessful_members(
+        const std::string& group, std::size_t limit);
+    [[nodiscard]] Promises blocking_members(const Names& group_scopes);
+
+    Store& store_;
+    db::Transaction* in_;
+    const sql::WorkflowSql& sql_ = store_.statements();
+    std::optional<bool> sees_all_jobs_;
+    std::map<std::string, Correction> corrections_; // by scope
+};
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,297 @@
+#include "features/workflow/resolver.hpp"
+
+#include "engine/control/shared_state.hpp"
+#include "features/workflow/retention.hpp"
+#include "features/workflow/wakeups.hpp"
+#include "storage/sql/workflow/wakeups.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using namespace std::chrono_literals;
+using sql::WorkflowSql;
+
+namespace {
+
+constexpr auto agenda_interval = 1s;
+constexpr auto sweep_interval = 5s;
+constexpr auto pruning_interval = 10s;
+
+// Stored as the two numbers, with a space between them.
+struct SweepPosition {
+    Timestamp swept_at = {};
+    std::int64_t version = INT64_MAX; // of the first wait of the next page
+
+    [[nodiscard]] static SweepPosition parse(std::string_view text) {
+        const auto space = text.find(' ');
+        return {
+            clamped_time<std::chrono::microseconds>(
+                parse_number<std::int64_t>(text.substr(0, space)).value_or(0)),
+            parse_number<std::int64_t>(text.substr(space + 1)).value_or(INT64_MAX)};
+    }
+    [[nodiscard]] std::string text() const {
+        return fmt::format("{} {}", swept_at.time_since_epoch().count(), version);
+    }
+};
+
+// Whether a pass may have failed because of one of its jobs: a trigger or a constraint has rejected
+// the change, or an application's transaction has locked the job's promise.
+bool may_concern_one_job(const Error& error) {
+    return error.cause() == ErrorCause::lock_not_available ||
+           (!control::is_outage(error) && !control::is_unavailable(error));
+}
+
+} // namespace
+
+Resolver::Resolver(
+    const runtime::Runtime& runtime, std::shared_ptr<Store> store, Callbacks callbacks)
+    : store_(std::move(store)),
+      callbacks_(std::move(callbacks)),
+      resolving_(runtime, [this](Time now) { return resolve_due(now); }),
+      pruning_(runtime, [this](Time now) { return prune(now); }) {}
+
+void Resolver::notify(std::optional<Timestamp> timeout) {
+    const std::lock_guard lock(mutex_);
+    if (!std::exchange(is_notified_, true)) resolving_.wake(next_pass_);
+    if (timeout) next_timer_ = std::min(next_timer_, *timeout);
+}
+
+void Resolver::write_soon(claim::Effect statement) {
+    const std::lock_guard lock(mutex_);
+    unwritten_.push_back(std::move(statement));
+    resolving_.wake();
+}
+
+// A table that cannot have workflows is no problem until a push or a handler asks for one.
+bool Resolver::is_usable(Time now) try {
+    if (store_->is_open() || now < next_search_ || !callbacks_.has_control_tables())
+        return store_->is_open();
+    store_->statements();
+    return true;
+} catch (const Error& error) {
+    if (!control::is_unavailable(error) && error.code() != ErrorCode::invalid_config) throw;
+    next_search_ = now + 3s;
+    return false;
+}
+
+// A settlement does this too, but not for a job that dies before its handler asks for its steps.
+void Resolver::register_dead_letter_tables() {
+    std::erase_if(unregistered_tables_, [&](const std::string& name) {
+        const Effects insert{register_dead_letter_table(*store_, name)};
+        return attempt("register the dead-letter table", [&] { store_->write_briefly(insert); });
+    });
+}
+
+// Claims report outages and locks, so this stays silent about them.
+bool Resolver::attempt(std::string_view action, const std::function<void()>& work) try {
+    work();
+    return true;
+} catch (const Error& error) {
+    if (!control::is_outage(error)) warn_once(action, error);
+    return false;
+}
+
+void Resolver::warn_once(std::string_view action, const Error& error) {
+    std::unique_lock lock(mutex_);
+    if (!failing_.insert(action).second) return;
+    lock.unlock();
+    const auto text = fmt::format("cannot {}: {}", action, error.what());
+    callbacks_.report(
+        {.kind = Event::Kind::warning, .table = store_->described().name(), .text = text});
+}
+
+// After a pass that changed nothing, wake-ups gather for a while. That bounds the load of a large
+// group, each of whose members leaves one, and does not slow down a chain.
+Resolver::Time Resolver::resolve_due(Time now) {
+    const std::lock_guard pass_lock(pass_mutex_);
+    std::unique_lock lock(mutex_);
+    const bool is_notified = std::exchange(is_notified_, false);
+    const bool polls = now >= next_poll_ || next_timer_ <= store_->now();
+    const auto unwritten = std::exchange(unwritten_, {});
+    lock.unlock();
+    attempt("record the start of a job", [&] { store_->write_briefly(unwritten); });
+    if (polls) next_poll_ = now + agenda_interval;
+    const auto changes = changes_;
+    bool has_more = false;
+    const bool succeeded = attempt("wake waiting jobs", [&] {
+        if (!is_usable(now)) return;
+        if ((polls && poll()) || is_notified) has_more = consume_wakeups();
+    });
+    const auto ended = Time::clock::now();
+    lock.lock();
+    next_pass_ = ended;
+    if (!succeeded)
+        next_pass_ += 100ms;
+    else if (changes_ == changes && !has_more)
+        next_pass_ += std::min<Time::duration>(10 * (ended - now), 50ms);
+    is_notified_ |= has_more;
+    if (is_notified_) return next_pass_;
+    const auto until_timer = std::clamp<std::chrono::microseconds>(
+        next_timer_ - store_->now(), succeeded ? 5ms : 1'000ms, agenda_interval);
+    return std::min(next_poll_, ended + until_timer);
+}
+
+bool Resolver::poll() {
+    register_dead_letter_tables();
+    std::unique_lock lock(mutex_);
+    next_timer_ = Timestamp::max();
+    lock.unlock();
+    const auto agenda = store_->read_briefly(sql::select_agenda(store_->statements()));
+    const auto time_at = [&](std::size_t column) {
+        const auto& value = agenda.at(0, column);
+        return as_integer(value) ? clamped_time<std::chrono::microseconds>(value)
+                                 : Timestamp::max();
+    };
+    const auto now = store_->now(), next_wakeup = time_at(0);
+    auto next_check = time_at(1);
+    if (!sql::can_wait(store_->statements().table())) return false;
+    if (next_check <= now && !attempt("check the timeouts of waits", [&] { check_timeouts(); }))
+        next_check = Timestamp::max();
+    bool is_due = next_wakeup <= now;
+    if (as_integer(agenda.at(0, 2)))
+        attempt("check the waiting jobs", [&] { is_due |= sweep(as_text(agenda.at(0, 3))); });
+    lock.lock();
+    // Deadlines need no precision here, because the worker that claims a job checks its deadline too.
+    next_timer_ = std::min(next_timer_, next_check);
+    return is_due;
+}
+
+bool Resolver::consume_wakeups() {
+    constexpr std::size_t max_rows = 128, max_jobs = 2 * page_size;
+    const auto& sql = store_->statements();
+    if (!sql::can_wait(sql.table()))
+        return false; // leaves them to a worker with a fuller description
+    std::optional<WakePass> pass;
+    Names jobs;
+    Effects upkeep; // deletes the wake-ups, and leaves new ones for the jobs beyond max_jobs
+    bool has_more = false;
+    const auto work = [&](db::Transaction& in) {
+        jobs.clear();
+        upkeep.clear();
+        const auto due = sql::read_wakeups(
+            store_->read(in, sql::lock_due_wakeups(sql, store_->now(), max_rows)));
+        std::set<std::string> subjects;
+        for (const auto& wakeup : due) {
+            if (subjects.size() >= page_size) break;
+            subjects.insert(wakeup.subjects.begin(), wakeup.subjects.end());
+            upkeep.push_back(store_->bound(sql::remove_wakeup(sql, wakeup)));
+        }
+        jobs = pass.emplace(*store_, &in, WakePass::Actor::worker).jobs_for(subjects);
+        has_more = due.size() == max_rows || upkeep.size() < due.size() || jobs.size() > max_jobs;
+        for (; jobs.size() > max_jobs; jobs.pop_back()) recheck_job(*store_, jobs.back(), upkeep);
+        const auto effects = pass->resolve(jobs);
+        // Skipped jobs are due again at once, but they wait for the next poll.
+        const bool adds_wakeups = std::ranges::any_of(effects, &claim::Effect::joins_lists);
+        has_more =
+            (has_more || adds_wakeups) && (!pass->has_skipped_jobs() || !pass->changes().empty());
+        return in.finish(claim::effect_calls(effects, claim::effect_calls(upkeep)));
+    };
+    try {
+        store_->transact_briefly(work);
+    } catch (const Error& error) {
+        if (jobs.empty() || !may_concern_one_job(error)) throw;
+        pass.reset();
+        resolve_or_isolate(jobs);
+        store_->write_briefly(upkeep);
+        return true;
+    }
+    report(pass.value());
+    return has_more;
+}
+
+// A job whose change fails must not hold up the others. Bisection finds a job that is rejected. It would
+// take too long for one that is locked, so then all jobs try again later, each at a time of its own.
+void Resolver::resolve_or_isolate(const Names& jobs) try {
+    if (jobs.empty()) return;
+    std::optional<WakePass> pass;
+    store_->transact_briefly([&](db::Transaction& in) {
+        return in.finish(
+            claim::effect_calls(pass.emplace(*store_, &in, WakePass::Actor::worker).resolve(jobs)));
+    });
+    report(pass.value());
+} catch (const Error& error) {
+    if (!may_concern_one_job(error)) throw;
+    const bool is_rejected = error.cause() != ErrorCause::lock_not_available;
+    if (is_rejected && jobs.size() > 1) {
+        const auto middle = jobs.begin() + std::ssize(jobs) / 2;
+        resolve_or_isolate({jobs.begin(), middle});
+        return resolve_or_isolate({middle, jobs.end()});
+    }
+    if (is_rejected) // the sweep, or the claim of an overdue job, tries again
+        return warn_once("wake a waiting job", error.at("", "", store_->id_of(jobs.front())));
+    const auto now = store_->now();
+    Effects retries;
+    for (const auto& job : jobs)
+        recheck_job(*store_, job, retries, now + 1s * (1 + static_cast<int>(4 * random_jitter())));
+    store_->write_briefly(retries);
+}
+
+void Resolver::report(const WakePass& pass) {
+    changes_ += pass.changes().size();
+    pass.wake_queues();
+    const auto& table = store_->described().name();
+    for (const auto& [job, event] : pass.changes()) {
+        if (event == lifecycle::Event::expire)
+            callbacks_.report(
+                {.kind = Event::Kind::expired,
+                 .subscription = job.queue.empty() ? table : job.queue,
+                 .table = table,
+                 .job_id = &job.id});
+    }
+}
+
+void Resolver::check_timeouts() {
+    const auto& sql = store_->statements();
+    const auto now = store_->now();
+    auto waits = WorkflowSql::read_waits(store_->read(sql.waits_to_check(now, page_size)));
+    Names timed_out;
+    for (const auto& wait : waits) {
+        if (wait.version > 0 && wait.until) timed_out.push_back(wait.job);
+    }
+    resolve_or_isolate(timed_out);
+    prune_waits(*store_, std::move(waits), now);
+}
+
+// The process that moves the position checks the page. A position far in the future comes from a wrong
+// clock, and must not stop the sweep.
+bool Resolver::sweep(const std::optional<std::string>& position) {
+    const auto last = SweepPosition::parse(position.value_or(""));
+    const auto now = store_->now();
+    if (now < last.swept_at + sweep_interval && now > last.swept_at - 1min) return false;
+    const auto& sql = store_->statements();
+    const auto page = store_->read_briefly(sql.active_waits_from(last.version, page_size));
+    SweepPosition next{now};
+    if (page.rows() == page_size)
+        next.version =
+            std::min(as_integer(page.at(page_size - 1, 0)).value_or(0), last.version - 1);
+    const Effects turn{store_->bound(sql::move_sweep(sql, position, next.text()))};
+    if (store_->write_briefly(turn).front().affected == 0) return false;
+    std::set<std::string> jobs;
+    for (std::size_t i = 0; i < page.rows(); ++i) jobs.insert(as_text(page.at(i, 1)).value_or(""));
+    const auto repairs =
+        WakePass(*store_, nullptr, WakePass::Actor::worker).survey({jobs.begin(), jobs.end()});
+    store_->write_briefly(repairs);
+    return !repairs.empty();
+}
+
+void Resolver::catch_up() {
+    const std::lock_guard pass_lock(pass_mutex_);
+    if (!is_usable(Time::clock::now())) return;
+    for (auto before = SIZE_MAX; std::exchange(before, changes_) != changes_;) {
+        for (bool has_more = poll(); has_more;) has_more = consume_wakeups();
+    }
+    prune_promises(*store_);
+}
+
+// With a backlog, works half of the time.
+Resolver::Time Resolver::prune(Time now) {
+    bool has_more = false;
+    if (!store_->is_open()) return now + agenda_interval;
+    attempt("delete expired results", [&] { has_more = prune_promises(*store_); });
+    return has_more ? now + 2 * (Time::clock::now() - now) : now + pruning_interval;
+}
+
+} // namespace rowq::detail::workflow

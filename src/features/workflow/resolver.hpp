@@ -1,0 +1,77 @@
+// The background work for the waiting jobs of one table, in a broker that has workers for it.
+//
+// Once a second, one statement asks whether anything is due. While nothing is, that is all:
+// - Wake-ups. The process that locks one consumes it. A worker that has committed one does so at once.
+// - Timeouts of waits.
+// - The sweep, which finds what plain SQL has changed without leaving a wake-up. The processes of the
+//   table take turns, and together check one page of waits every five seconds.
+#pragma once
+
+#include "features/workflow/wake_pass.hpp"
+#include "foundation/runtime/service.hpp"
+
+#include <rowq/observer.hpp>
+
+namespace rowq::detail::workflow {
+
+// Thread safe.
+class Resolver {
+public:
+    struct Callbacks {
+        std::function<bool()> has_control_tables;
+        std::function<void(const Event&)> report;
+    };
+
+    Resolver(const runtime::Runtime& runtime, std::shared_ptr<Store> store, Callbacks callbacks);
+
+    // Before the services start: jobs in this table keep their steps, because a redrive resumes them.
+    void add_dead_letter_table(const std::string& name) { unregistered_tables_.insert(name); }
+    [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
+
+    // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
+    void notify(std::optional<Timestamp> timeout = {});
+    // Commits a statement in the background, together with others. Tries only once.
+    void write_soon(claim::Effect statement);
+    // Does all work that is due, on the calling thread.
+    void catch_up();
+
+private:
+    using Time = runtime::Time;
+
+    [[nodiscard]] bool is_usable(Time now);
+    void register_dead_letter_tables();
+    // Returns false if `work` has failed.
+    bool attempt(std::string_view action, const std::function<void()>& work);
+    void warn_once(std::string_view action, const Error& error);
+    [[nodiscard]] Time resolve_due(Time now);
+
+    // These three return true if wake-ups may be due.
+    [[nodiscard]] bool poll();
+    [[nodiscard]] bool consume_wakeups();
+    [[nodiscard]] bool sweep(const std::optional<std::string>& position);
+
+    void check_timeouts();
+    void resolve_or_isolate(const Names& jobs);
+    void report(const WakePass& pass);
+    [[nodiscard]] Time prune(Time now);
+
+    const std::shared_ptr<Store> store_;
+    const Callbacks callbacks_;
+
+    std::mutex pass_mutex_; // held during a step; guards the next members
+    std::set<std::string> unregistered_tables_;
+    Time next_poll_ = {};
+    Time next_search_ = {};
+    std::size_t changes_ = 0;
+
+    std::mutex mutex_; // guards the next members
+    bool is_notified_ = false;
+    Effects unwritten_;
+    Time next_pass_ = {};
+    Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
+    std::set<std::string_view> failing_;      // actions
+
+    runtime::Service resolving_, pruning_;
+};
+
+} // namespace rowq::detail::workflow

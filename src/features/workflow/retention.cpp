@@ -1,0 +1,206 @@
+#include "features/workflow/retention.hpp"
+
+#include "engine/control/shared_state.hpp"
+#include "features/workflow/reader.hpp"
+#include "foundation/base/value_conversions.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+namespace {
+
+// The scope whose promises are named after the job table's dead-letter tables. They never expire.
+constexpr const char* dead_letter_scope = "dead_letter_tables:";
+// How often retention looks at a row that may be needed for a long time.
+constexpr std::chrono::hours idle_recheck_interval{24};
+
+// Scopes or jobs by the time of their next check, so that one statement postpones many.
+using Postponed = std::map<Timestamp, Names>;
+
+// Returns those of the jobs that are needed, with the time until which they are at least.
+std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const Names& jobs) {
+    std::map<std::string, Timestamp> needed;
+    if (jobs.empty()) return needed;
+    const auto now = store.now();
+    const auto add_rows = [&](std::string_view table) {
+        for (const auto& [job, row] : reader.jobs(jobs, table)) {
+            if (store.may_run_again(row)) needed[job] = now + idle_recheck_interval;
+        }
+    };
+    add_rows("");
+    bool sees_all = reader.sees_all_jobs();
+    const auto dead_letter_tables = WorkflowSql::read_promises(
+        store.read(store.statements().select_promises(Names{dead_letter_scope}, false)));
+    for (const auto& table : dead_letter_tables) try {
+            add_rows(table.name);
+        } catch (const Error& error) {
+            if (!control::is_unavailable(error)) throw;
+            sees_all &= error.cause() != ErrorCause::permission_denied; // or else it was dropped
+        }
+    if (!dead_letter_tables.empty()) add_rows(""); // a redrive may have moved a job back meanwhile
+    Names scopes;
+    for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, job));
+    const auto results = reader.promises(scopes);
+    for (std::size_t i = 0; i < jobs.size(); ++i) {
+        const auto found = results.find(scopes[i]);
+        const Promise* result = found == results.end() ? nullptr : &found->second;
+        if (!sees_all && (result == nullptr || result->state != ResultState::done))
+            needed[jobs[i]] = now + idle_recheck_interval;
+        else if (result != nullptr && result->changed_at + result->keep > now)
+            needed.try_emplace(jobs[i], result->changed_at + result->keep);
+    }
+    return needed;
+}
+
+// Returns the time until which each group is needed at least.
+std::map<std::string, Timestamp> needed_groups(Store& store, Reader& reader, const Names& groups) {
+    std::map<std::string, Timestamp> needed;
+    if (groups.empty()) return needed;
+    const auto later = store.now() + idle_recheck_interval;
+    for (const auto& awaited : store.read_briefly(store.statements().needed_scopes(groups)).values)
+        needed[as_text(awaited).value_or("")] = later;
+    for (const auto& [name, group] : reader.outcomes(groups)) {
+        if (group.state == ResultState::pending) needed[name] = later;
+        if (!needed.contains(name)) needed[name] = reader.census(group).changed_at + group.keep;
+    }
+    return needed;
+}
+
+// The members leave a page at a time. Only then is the name free for a new group.
+void dissolve_group(Store& store, const Promise& group) {
+    using enum ResultState;
+    const auto& sql = store.statements();
+    store.transact_briefly([&](db::Transaction& in) {
+        const auto own = WorkflowSql::read_promises(store.read(
+            in,
+            sql.select_promises({&group.scope, 1}, false, WorkflowSql::Lock::exclusive_or_skip)));
+        if (own.empty() || own.front().state != deleted) return in.finish({});
+        constexpr std::array states{pending, done, dropped, dead, cancelled, deleted, expired};
+        Effects changes;
+        for (const auto& member : WorkflowSql::read_promises(store.read(
+                 in, sql.sample_members(scope::subject(group.scope), states, page_size))))
+            changes.push_back(store.bound(sql.leave_group(member, store.now())));
+        if (changes.size() < page_size) changes.push_back(store.bound(sql.remove(group)));
+        return in.finish(claim::effect_calls(changes));
+    });
+}
+
+// A push locks the promises that its jobs will wait for. So it either comes first, and its waits are
+// seen here, or it finds the promise gone. Returns whether it has changed a row.
+bool delete_unless_awaited(Store& store, const Names& scopes, Timestamp now) {
+    const auto& sql = store.statements();
+    bool changed = false;
+    if (scopes.empty()) return false;
+    store.transact_briefly([&](db::Transaction& in) {
+        const auto locked = WorkflowSql::read_promises(store.read(
+            in, sql.select_promises(scopes, false, WorkflowSql::Lock::exclusive_or_skip)));
+        std::set<std::string> awaited;
+        for (const auto& value : store.read(in, sql.needed_scopes(scopes)).values)
+            awaited.insert(as_text(value).value_or(""));
+        Effects changes;
+        Names kept;
+        for (auto promise : locked) {
+            if (promise.check_at > now) continue;
+            const auto state = std::exchange(promise.state, ResultState::deleted);
+            if (awaited.contains(promise.scope))
+                kept.push_back(promise.scope);
+            else if (promise.scope.starts_with(scope::group))
+                changes.push_back(store.bound(sql.change_state(promise, state)));
+            else
+                changes.push_back(store.bound(sql.remove(promise)));
+        }
+        changed = !changes.empty() || !kept.empty();
+        if (!kept.empty())
+            changes.push_back(
+                store.bound(sql.postpone_promises(kept, now, now + idle_recheck_interval)));
+        return in.finish(claim::effect_calls(changes));
+    });
+    return changed;
+}
+
+} // namespace
+
+claim::Effect register_dead_letter_table(Store& store, const std::string& name) {
+    return Store::insert(
+        store.statements().add_promises, Promise{
+                                             .scope = dead_letter_scope,
+                                             .name = name,
+                                             .state = ResultState::done,
+                                             .check_at = never_checked});
+}
+
+bool prune_promises(Store& store) {
+    const auto& sql = store.statements();
+    const auto now = store.now();
+    const auto due =
+        WorkflowSql::read_promises(store.read_briefly(sql.promises_to_check(now, page_size)));
+    const auto is_of_job = [](const Promise& one) {
+        return one.scope.starts_with(scope::job) || one.scope.starts_with(scope::steps);
+    };
+    Names jobs, groups, unneeded;
+    for (const auto& one : due) {
+        if (is_of_job(one)) jobs.push_back(scope::subject(one.scope));
+        if (one.scope.starts_with(scope::group) && one.state != ResultState::deleted)
+            groups.push_back(one.scope);
+    }
+    Reader reader(store);
+    auto job_needed = needed_jobs(store, reader, jobs),
+         group_needed = needed_groups(store, reader, groups);
+    bool dissolves = false;
+    Effects changes;
+    Postponed postponed;
+    for (const auto& one : due) {
+        const bool is_group = one.scope.starts_with(scope::group);
+        if (is_group && one.state == ResultState::deleted) {
+            dissolve_group(store, one);
+            dissolves = true;
+            continue;
+        }
+        const auto until = is_group             ? group_needed[one.scope]
+                           : !one.group.empty() ? now + default_keep_result
+                           : is_of_job(one)     ? job_needed[scope::subject(one.scope)]
+                                                : one.changed_at + one.keep;
+        if (until > now)
+            postponed[until].push_back(one.scope);
+        else if (one.name.empty())
+            unneeded.push_back(one.scope);
+        else
+            changes.push_back(store.bound(sql.remove(one)));
+    }
+    reader.add_corrections(changes);
+    for (const auto& [until, scopes] : postponed)
+        changes.push_back(store.bound(sql.postpone_promises(scopes, now, until)));
+    store.write_briefly(changes);
+    const bool changed = delete_unless_awaited(store, unneeded, now) || !changes.empty();
+    return dissolves || (changed && due.size() == page_size);
+}
+
+void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now) {
+    std::ranges::sort(waits, {}, [](const Wait& one) { return std::tie(one.job, one.scope); });
+    Names jobs;
+    for (const auto& wait : waits) {
+        if (wait.version <= 0) jobs.push_back(wait.job);
+    }
+    Reader reader(store);
+    auto needed = needed_jobs(store, reader, jobs);
+    const auto& sql = store.statements();
+    Effects changes;
+    Postponed postponed;
+    for (const auto& wait : waits) {
+        if (wait.version > 0)
+            changes.push_back(
+                store.bound(sql.postpone(wait, wait.until > now ? *wait.until : never_checked)));
+        else if (needed[wait.job] > now)
+            postponed[needed[wait.job]].push_back(wait.job);
+        else
+            changes.push_back(store.bound(sql.remove(wait)));
+    }
+    for (const auto& [until, its_jobs] : postponed)
+        changes.push_back(store.bound(sql.postpone_ended_waits(its_jobs, now, until)));
+    store.write_briefly(changes);
+}
+
+} // namespace rowq::detail::workflow

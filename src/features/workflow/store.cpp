@@ -1,0 +1,288 @@
+#include "features/workflow/store.hpp"
+
+#include "engine/claim/open_queue.hpp"
+#include "engine/control/registration.hpp"
+#include "features/workflow/wakeups.hpp"
+#include "foundation/base/backoff.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/conflict_retry.hpp"
+#include "storage/sql/schema/column_types.hpp"
+
+#include <rowq/broker.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+constexpr std::chrono::milliseconds lock_timeout{500};
+
+std::string StepName::text() const {
+    return fmt::format("{}:{}{}:{}", incarnation, static_cast<char>(type), occurrence, name);
+}
+
+std::optional<StepName> StepName::parse(std::string_view text) {
+    const auto first = text.find(':'), second = text.find(':', first + 2);
+    if (first == std::string_view::npos || second == std::string_view::npos) return std::nullopt;
+    const auto count = parse_number<std::size_t>(text.substr(first + 2, second - first - 2));
+    if (!count) return std::nullopt;
+    return StepName{
+        std::string(text.substr(0, first)), static_cast<Type>(text[first + 1]), *count,
+        std::string(text.substr(second + 1))};
+}
+
+bool StepName::may_belong_to(std::string_view text, std::string_view incarnation) {
+    const auto step = parse(text);
+    return step &&
+           (step->incarnation == incarnation || step->incarnation.empty() || incarnation.empty());
+}
+
+Store::Store(
+    std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
+    std::weak_ptr<notify::Notifier> notifier, TableSpec table)
+    : database_(std::move(database)),
+      clock_(std::move(clock)),
+      notifier_(std::move(notifier)),
+      described_(std::move(table)) {}
+
+Store::Store(Broker& broker, TableSpec table)
+    : Store(database_of(broker), clock_of(broker), notifier_of(broker), std::move(table)) {}
+
+std::shared_ptr<db::Database> Store::database() const {
+    process_.check("workflow");
+    if (auto open = database_.lock()) return open;
+    reject("the broker was destroyed: keep it alive for longer", ErrorCode::closed);
+}
+
+// Reads without the mutex, so concurrent first calls may each inspect the table.
+const WorkflowSql& Store::statements(const Read& read_with) {
+    if (const auto* opened = opened_.load()) return *opened;
+    const auto fetch = [&](const std::string& text) {
+        return read_with ? read_with(text) : read(text);
+    };
+    constexpr std::string_view features = "results, dependencies, steps and deadlines";
+    if (described_.sharded())
+        reject(fmt::format(
+            "{} are not supported on a table with shards: keep such jobs in a table that is not "
+            "distributed",
+            features));
+    sql::ControlSql control(database()->kind(), described_.name());
+    const auto found = fetch(control.locate(sql::wakeups_table));
+    if (as_bool(found.at(0, 1)) != true)
+        reject(
+            fmt::format(
+                "{} need the control tables {}, {} and {}, which are missing or hidden from this "
+                "user: run \"{}\", or grant access",
+                features, sql::promises_table, sql::waits_table, sql::wakeups_table,
+                control::command_for("migrate", described_.name())),
+            ErrorCode::schema);
+    control.set_schema(as_text(found.at(0, 0)).value_or(""));
+    const auto columns = fetch(control.dialect().catalog_columns(described_).text());
+    auto catalog = sql::read_catalog(columns.values, columns.columns, {}, 0);
+    if (catalog.columns.empty()) reject("the table does not exist", ErrorCode::schema);
+    auto table = described_;
+    table.match_columns(catalog);
+    for (const auto& column : table.columns()) {
+        if (is_time(column.role) && catalog.find(column.name) == nullptr)
+            reject(fmt::format("the table has no column \"{}\"", column.name), ErrorCode::schema);
+    }
+    claim::apply_time_precision(control.dialect(), catalog, table);
+    const auto probe = sql::select_if_ids_are_reused(control.dialect(), table, catalog);
+    auto built = std::make_unique<const WorkflowSql>(control, std::move(table), std::move(catalog));
+    if (!probe.empty() && fetch(probe).rows() > 0)
+        reject(
+            fmt::format(
+                "{} refer to jobs by id, but SQLite reuses this table's ids: declare the id as "
+                "INTEGER PRIMARY KEY AUTOINCREMENT",
+                features),
+            ErrorCode::schema);
+    const std::lock_guard lock(mutex_);
+    if (!statements_) statements_ = std::move(built);
+    return *(opened_ = statements_.get());
+}
+
+std::int64_t Store::next_serial() const {
+    static std::atomic<std::int64_t> last = 0;
+    const std::int64_t wanted =
+        std::min<std::int64_t>(now().time_since_epoch().count(), INT64_MAX / 1'024) * 1'000 +
+        static_cast<std::int64_t>(random_jitter() * 1'000);
+    auto seen = last.load();
+    while (!last.compare_exchange_weak(seen, std::max(wanted, seen + 1))) {
+    }
+    return std::max(wanted, seen + 1);
+}
+
+void Store::reject(std::string_view text, ErrorCode code) const {
+    throw Error(code, text).at(described_.name(), "");
+}
+
+void Store::check_name(std::string_view what, std::string_view name) const {
+    if (name.empty() || name.size() > max_name_bytes || !is_text_id(name))
+        reject(fmt::format(
+            "the name of {} must be 1 to {} bytes of UTF-8 without zero bytes", what,
+            max_name_bytes));
+}
+
+void Store::check_duration(std::string_view what, std::chrono::milliseconds duration) const {
+    if (duration.count() < 0 || duration > max_duration)
+        reject(fmt::format("{} must be between 0 and 100 years", what));
+}
+
+void Store::require_waiting() {
+    if (!sql::can_wait(statements().table()))
+        reject(fmt::format(
+            "a job can wait only if the table has {}: add one, or widen its type",
+            lifecycle::wait_mark_requirement));
+}
+
+void Store::require_steps() {
+    const auto& t = statements().table();
+    const auto* id = t.find(Role::id);
+    if (id == nullptr || !(t.has(Role::created_at) || sql::is_filled_by_database(*id) ||
+                           sql::has_uuid_type(*id) || t.table.id_format()))
+        reject(
+            "the application chooses this table's ids, so a job could take over the steps or the "
+            "start of an earlier one with its id: describe a created_at column");
+}
+
+void Store::reject_unknown(std::string_view scope) const {
+    const auto subject = printable(scope::subject(scope));
+    reject(
+        scope.starts_with(scope::group)
+            ? fmt::format(
+                  "there is no job group \"{}\", or it has expired: push a member or open it first",
+                  subject)
+            : fmt::format(
+                  "no result is kept for job {}: it does not exist, was pushed without keep_result "
+                  "(--result), or its result has expired",
+                  subject),
+        ErrorCode::not_found);
+}
+
+std::string Store::key_of(const Id& job) {
+    constexpr std::size_t max_bytes = 255;
+    auto key = rowq::to_string(query::canonical_id(statements().table(), job).value_or(job));
+    if (key.size() > max_bytes || !is_text_id(key))
+        reject("results, dependencies and steps need job ids of at most 255 bytes of UTF-8");
+    return key;
+}
+
+Id Store::id_of(const std::string& key) {
+    return query::canonical_id(statements().table(), key).value_or(key);
+}
+
+claim::Effect Store::bound(const sql::Statement& statement, query::Inputs inputs) const {
+    inputs.now = now();
+    return {statement.query(), query::bind(statement, inputs).parameters};
+}
+
+db::Result Store::read(const sql::Statement& statement) {
+    const std::array calls{query::bind(statement, {.now = now()})};
+    return std::move(database()->read(calls, {.grows_pool = true}).front());
+}
+
+db::Result Store::read_briefly(const sql::Statement& statement) {
+    const std::array calls{query::bind(statement, {})};
+    return std::move(database()->read(calls, {.lock = lock_timeout}).front());
+}
+
+db::Result Store::read(db::Transaction& in, const sql::Statement& statement) const {
+    return query::run_in(in)(query::bind(statement, {.now = now()}));
+}
+
+db::Results Store::write(const Effects& changes) {
+    const auto open = database();
+    const auto calls = claim::effect_calls(changes);
+    return db::retry_on_conflict(*open, [&] { return open->write(calls, {.grows_pool = true}); });
+}
+
+void Store::transact_briefly(const db::Database::Work& work) {
+    const auto open = database();
+    auto limits = open->lock_limits(lock_timeout);
+    limits.grows_pool = true;
+    db::retry_on_conflict(*open, [&] { return open->transact(work, limits); });
+}
+
+db::Results Store::write_briefly(const Effects& changes) {
+    db::Results results;
+    if (changes.empty()) return results;
+    transact_briefly(
+        [&](db::Transaction& in) { return results = in.finish(claim::effect_calls(changes)); });
+    return results;
+}
+
+StoredJobs Store::read_jobs(const db::Result& rows) {
+    StoredJobs found;
+    for (auto& job : control::read_stored_jobs(statements().table(), rows)) {
+        auto key = rowq::to_string(job.id);
+        found.emplace(std::move(key), std::move(job));
+    }
+    return found;
+}
+
+JobResult Store::result_of(const Promise& promise) {
+    JobResult result{id_of(scope::subject(promise.scope)), promise.state};
+    if (promise.state == ResultState::pending) return result;
+    result.ended_at = promise.changed_at;
+    const bool is_done = promise.state == ResultState::done;
+    if (is_done) result.value = promise.value;
+    result.error = is_done ? promise.note : promise.value.value_or("");
+    return result;
+}
+
+Promise Store::step_promise(
+    const std::string& job, const StepName& step, std::optional<std::string> value) const {
+    const auto time = now();
+    return {
+        .scope = scope::of(scope::steps, job),
+        .name = step.text(),
+        .state = ResultState::done,
+        .value = std::move(value),
+        .changed_at = time,
+        .check_at = time + recheck_interval,
+        .ordinal = next_serial()};
+}
+
+claim::Effect Store::start_record(const std::string& job, const std::string& incarnation) {
+    return insert(
+        statements().add_promises, step_promise(job, {incarnation, StepName::Type::start, 0, ""}));
+}
+
+// A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.
+claim::Effect Store::open_group(const std::string& name) {
+    const auto& add = statements().add_promises;
+    if (database()->cluster().several_writers())
+        reject(
+            "job groups rely on row locks, which the nodes of this cluster do not share: send all "
+            "writes to one node, and add single_writer=true to the URL");
+    return insert(
+        add, Promise{
+                 .scope = scope::of(scope::group, name),
+                 .changed_at = now(),
+                 .keep = default_keep_result,
+                 .check_at = now() + default_keep_result,
+                 .ordinal = next_serial()});
+}
+
+Effects Store::close_group(const std::string& name, ResultState state) {
+    const Promise closed{
+        .scope = scope::of(scope::group, name),
+        .state = state,
+        .changed_at = now(),
+        .check_at = now() + default_keep_result};
+    Effects changes{bound(statements().change_state(closed, ResultState::pending))};
+    if (state != ResultState::done)
+        changes.push_back(bound(statements().change_state(closed, ResultState::done)));
+    wake_waiters(*this, closed.scope, changes);
+    return changes;
+}
+
+void Store::wake(const std::string& queue) const {
+    wake_process(described_.name(), queue);
+    if (const auto notifier = notifier_.lock()) notifier->schedule(described_.name(), queue);
+}
+
+} // namespace rowq::detail::workflow

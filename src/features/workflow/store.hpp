@@ -1,0 +1,149 @@
+// Access to the promises, waits and wake-ups of one job table.
+//
+// A *promise* is a value that jobs can wait for: a job's result, a step, an event or a job group. A
+// *wait* links a job to a promise. Reader reads both, and workflow/effects.hpp changes them with their jobs.
+#pragma once
+
+#include "engine/control/transitions.hpp"
+#include "engine/notify/notifier.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/database.hpp"
+#include "storage/db/fork.hpp"
+#include "storage/sql/workflow/workflow.hpp"
+
+#include <rowq/clock.hpp>
+
+#include <map>
+#include <mutex>
+#include <set>
+
+namespace rowq::detail::workflow {
+
+namespace scope = sql::scope;
+using claim::Effects;
+using control::StoredJob;
+using lifecycle::Marker;
+using sql::Promise;
+using sql::Wait;
+using Names = std::vector<std::string>;
+using Promises = std::map<std::string, Promise>; // by scope
+
+inline constexpr std::size_t page_size = 512; // rows per read, and per transaction of a service
+inline constexpr std::size_t max_parents = 1'000;
+inline constexpr std::size_t max_name_bytes = 200;
+inline constexpr auto max_duration = Marker::max_duration;
+// When retention first looks at a step or an ended wait.
+inline constexpr std::chrono::hours recheck_interval{1};
+// The check_at of a row that retention need not look at.
+inline constexpr Timestamp never_checked{std::chrono::milliseconds(max_stored_milliseconds)};
+
+using StoredJobs = std::map<std::string, StoredJob>; // by the text of the id
+
+// The name of a step's promise.
+struct StepName {
+    enum class Type : char {
+        step = 's',
+        sleep = 'z',    // the value is the end of the sleep, in microseconds since 1970
+        deadline = 'd', // likewise, of the wait for an event
+        event = 'e',    // the value is the event's, or NULL after the timeout
+        start = 'b',    // the job has started or was redriven, so its deadline no longer applies
+    };
+    std::string incarnation; // see StoredJob; steps with another one belong to an earlier job
+    Type type;
+    std::size_t occurrence; // counts the earlier uses of this type and name
+    std::string name;
+
+    [[nodiscard]] std::string text() const;
+    [[nodiscard]] static std::optional<StepName> parse(std::string_view text);
+    // A description without created_at cannot tell incarnations apart, so an empty one matches any.
+    [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
+};
+
+// Connects on first use, and then remembers the table's columns. All calls that connect throw Error:
+// `schema` with a hint if the control tables cannot be used. Thread safe.
+class Store {
+public:
+    using Read = std::function<db::Result(const std::string& statement)>;
+
+    // `notifier` may be empty.
+    Store(
+        std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
+        std::weak_ptr<notify::Notifier> notifier, TableSpec table);
+    Store(Broker& broker, TableSpec table);
+
+    // `read`: how to inspect the table on first use, if not through any connection.
+    const sql::WorkflowSql& statements(const Read& read = {});
+    [[nodiscard]] bool is_open() const noexcept { return opened_ != nullptr; }
+    [[nodiscard]] std::shared_ptr<db::Database> database() const; // throws `closed`
+    [[nodiscard]] const TableSpec& described() const noexcept { return described_; }
+    [[nodiscard]] Timestamp now() const { return clock_->now(); }
+    // Increases within a process. It is about the time in nanoseconds since 1970.
+    [[nodiscard]] std::int64_t next_serial() const;
+
+    // These throw `invalid_config` with the remedy.
+    [[noreturn]] void reject(
+        std::string_view text, ErrorCode code = ErrorCode::invalid_config) const;
+    void check_name(std::string_view what, std::string_view name) const;
+    void check_duration(std::string_view what, std::chrono::milliseconds duration) const;
+    void require_waiting();
+    void require_steps(); // also for deadlines, since a start is stored like a step
+    // Throws `not_found` for the scope of a job or a group.
+    [[noreturn]] void reject_unknown(std::string_view scope) const;
+
+    // Converts between an id, in any spelling, and its text in the control tables.
+    [[nodiscard]] std::string key_of(const Id& job);
+    [[nodiscard]] Id id_of(const std::string& key);
+
+    [[nodiscard]] claim::Effect bound(
+        const sql::Statement& statement, query::Inputs inputs = {}) const;
+    template <class Row>
+    [[nodiscard]] static claim::Effect insert(
+        const sql::WorkflowSql::Inserts& how, const Row& row) {
+        return {{}, sql::WorkflowSql::values(row), how};
+    }
+    [[nodiscard]] db::Result read(const sql::Statement& statement);
+    // For a service's periodic reading, which must not keep a connection while its table is locked.
+    [[nodiscard]] db::Result read_briefly(const sql::Statement& statement);
+    [[nodiscard]] db::Result read(db::Transaction& in, const sql::Statement& statement) const;
+    db::Results write(const Effects& changes);
+    // For work that is tried again anyway: gives up after a short wait for a lock.
+    void transact_briefly(const db::Database::Work& work);
+    db::Results write_briefly(const Effects& changes);
+
+    [[nodiscard]] StoredJobs read_jobs(const db::Result& rows);
+    // Without a dead state, a job that has ended cannot be redriven.
+    [[nodiscard]] bool may_run_again(const StoredJob& job) const noexcept {
+        return described_.has_dead_state() ? job.state != lifecycle::State::done
+                                           : !lifecycle::has_ended(job.state);
+    }
+    [[nodiscard]] JobResult result_of(const Promise& promise);
+    [[nodiscard]] Promise step_promise(
+        const std::string& job, const StepName& step, std::optional<std::string> value = {}) const;
+    [[nodiscard]] claim::Effect start_record(
+        const std::string& job, const std::string& incarnation);
+    // The statements that create a group, and that give it the state `done` or `cancelled`.
+    [[nodiscard]] claim::Effect open_group(const std::string& name);
+    [[nodiscard]] Effects close_group(const std::string& name, ResultState state);
+
+    // Makes a queue's subscriptions poll.
+    void wake(const std::string& queue) const;
+
+private:
+    db::OwningProcess process_;
+    const std::weak_ptr<db::Database> database_;
+    const std::shared_ptr<const Clock> clock_;
+    const std::weak_ptr<notify::Notifier> notifier_;
+    const TableSpec described_;
+    std::mutex mutex_;
+    std::unique_ptr<const sql::WorkflowSql> statements_; // set once
+    std::atomic<const sql::WorkflowSql*> opened_ = nullptr;
+};
+
+// Calls `visit` with consecutive parts of at most page_size elements.
+template <class T, class Visit>
+void for_each_page(const std::vector<T>& all, const Visit& visit) {
+    for (std::size_t i = 0; i < all.size(); i += page_size)
+        visit(std::span(all).subspan(i, std::min(page_size, all.size() - i)));
+}
+
+} // namespace rowq::detail::workflow

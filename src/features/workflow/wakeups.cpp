@@ -1,0 +1,41 @@
+#include "features/workflow/wakeups.hpp"
+
+#include "foundation/base/uuid.hpp"
+#include "storage/sql/workflow/wakeups.hpp"
+
+namespace rowq::detail::workflow {
+
+namespace {
+
+// Wake-ups that are due at once do not depend on their writer's clock. Promises come first, so that an
+// event does not queue behind the rechecks of a large push.
+constexpr std::int64_t promise_due_us = 0, recheck_due_us = 1;
+
+void add_wakeup(Store& store, std::int64_t due_us, std::string subject, Effects& effects) {
+    const auto& sql = store.statements();
+    if (!sql::can_wait(sql.table())) return;
+    const sql::Wakeup wakeup{due_us, format_uuid(as_chars(generate_uuid())), {std::move(subject)}};
+    effects.push_back({{}, sql::wakeup_values(wakeup), sql.add_wakeup, true});
+}
+
+} // namespace
+
+void wake_waiters(Store& store, const std::string& promise_scope, Effects& effects) {
+    add_wakeup(store, promise_due_us, promise_scope, effects);
+}
+
+void recheck_job(
+    Store& store, const std::string& job, Effects& effects, std::optional<Timestamp> at) {
+    add_wakeup(
+        store, at ? at->time_since_epoch().count() : recheck_due_us, scope::of(recheck_prefix, job),
+        effects);
+}
+
+// Most jobs finish long before their deadline. Looking earlier keeps their wake-ups from piling up.
+void watch_deadline(
+    Store& store, const std::string& job, Timestamp deadline, Timestamp now, Effects& effects) {
+    const auto at = std::min<Timestamp>(deadline, now + recheck_interval);
+    add_wakeup(store, at.time_since_epoch().count(), scope::of(deadline_prefix, job), effects);
+}
+
+} // namespace rowq::detail::workflow

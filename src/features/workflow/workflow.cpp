@@ -1,0 +1,421 @@
+// The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
+#include "features/workflow/workflow.hpp"
+
+#include "features/workflow/run.hpp"
+#include "features/workflow/wakeups.hpp"
+#include "storage/db/user_session.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+
+#include <condition_variable>
+
+namespace rowq {
+
+namespace detail::workflow {
+
+namespace {
+
+// Grows the pool by the largest number of steps that have had a transaction open at once, so that they
+// take no connection from claims. An owned delivery may outlive the broker. Thread safe.
+class StepConnections : public std::enable_shared_from_this<StepConnections> {
+public:
+    explicit StepConnections(BrokerCore& core) : core_(&core) {}
+
+    [[nodiscard]] std::shared_ptr<void> reserve() {
+        const std::lock_guard lock(mutex_);
+        if (++open_ > added_ && core_ != nullptr) {
+            ++added_;
+            core_->add_service_connections(1);
+        }
+        return {nullptr, [self = shared_from_this()](void*) { --self->open_; }};
+    }
+    void detach() {
+        const std::lock_guard lock(mutex_);
+        core_ = nullptr;
+    }
+
+private:
+    std::mutex mutex_;
+    BrokerCore* core_;
+    std::atomic<std::size_t> open_ = 0;
+    std::size_t added_ = 0;
+};
+
+void require_deadlines(Store& store) {
+    store.require_steps();
+    if (!store.described().has(Role::due_at) && !store.described().has(Role::created_at))
+        store.reject(
+            "`expires` counts from a job's due time: describe a due_at or created_at column");
+}
+
+// A job's own deadline takes precedence.
+void add_deadline_of_kind(
+    const consume::JobPolicy& policy, const Content& job, std::optional<Marker>& marker) {
+    if (!policy.expires || !job.due_at) return;
+    if (!marker) marker.emplace();
+    if (!marker->expires_at) marker->expires_at = *job.due_at + *policy.expires;
+}
+
+class Workflows final : public broker::Component {
+public:
+    explicit Workflows(BrokerCore& core) : core_(core) {}
+    ~Workflows() override { connections_->detach(); }
+
+    consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
+        const auto& table = table_for(config.table);
+        const auto& dead_letter = config.options->dead_letter;
+        if (!dead_letter.empty() && !config.table.moves_dead_letters_to_queue())
+            table.resolver->add_dead_letter_table(dead_letter);
+        const auto context = std::make_shared<const RunContext>(RunContext{
+            table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
+            config.options->inbox != nullptr,
+            [connections = connections_] { return connections->reserve(); }});
+        const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
+        if (policies != nullptr) require_deadlines(*table.store);
+        return [context,
+                policies](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+            auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
+            if (marker && !marker->table.empty() &&
+                marker->table != sql::lower(context->store->described().relation()))
+                marker->expires_at.reset();
+            if (policies != nullptr && !is_asked_for)
+                add_deadline_of_kind(policies->of(job), job, marker);
+            return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
+        };
+    }
+
+    control::TransitionEffects effects_for(const TableSpec& table) override {
+        return transition_effects(table_for(table).store);
+    }
+
+    std::vector<runtime::Service*> services() override {
+        std::vector<runtime::Service*> all;
+        for (const auto& table : tables_)
+            std::ranges::copy(table.second.resolver->services(), std::back_inserter(all));
+        return all;
+    }
+
+    void catch_up() override {
+        for (const auto& table : tables_) table.second.resolver->catch_up();
+    }
+
+private:
+    struct JobTable {
+        std::shared_ptr<Store> store;
+        std::shared_ptr<Resolver> resolver;
+    };
+
+    // Subscriptions that describe the same roles and order share one.
+    const JobTable& table_for(const TableSpec& described) {
+        std::set<Role> roles;
+        for (const auto& column : described.columns()) roles.insert(column.role);
+        auto& table = tables_[{described.name(), roles, described.ordering()}];
+        if (table.store) return table;
+        table.store =
+            std::make_shared<Store>(core_.database(), core_.clock(), core_.notifier(), described);
+        table.resolver = std::make_shared<Resolver>(
+            core_.shared_runtime(), table.store,
+            Resolver::Callbacks{
+                [this, name = described.name()] { return core_.has_control_tables(name); },
+                [this](const Event& event) { core_.observer()->on(event); }});
+        return table;
+    }
+
+    BrokerCore& core_;
+    const std::shared_ptr<StepConnections> connections_ = std::make_shared<StepConnections>(core_);
+    std::map<std::tuple<std::string, std::set<Role>, Ordering>, JobTable> tables_;
+};
+
+// Null for a plain job. Workflows are the only attachments.
+Run* run_of(const Delivery& delivery) noexcept {
+    const auto* job = dynamic_cast<const consume::Job*>(&Access::state(delivery));
+    return job != nullptr ? static_cast<Run*>(job->attachment()) : nullptr;
+}
+
+// Calls `is_done` until it returns true or the time is up. Once the database has answered, the wait
+// outlasts an outage. A slow call, as for thousands of jobs, earns a longer pause.
+void poll_until(
+    std::chrono::milliseconds timeout, const std::stop_token& stop,
+    const std::function<bool()>& is_done) {
+    using namespace std::chrono_literals;
+    using Steady = std::chrono::steady_clock;
+    const auto start = Steady::now();
+    const auto deadline = start + std::clamp<std::chrono::milliseconds>(timeout, {}, max_duration);
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any stopped;
+    auto asked_at = start;
+    for (bool done = is_done(); !done && Steady::now() < deadline && !stop.stop_requested();) {
+        const auto pause = std::clamp<Steady::duration>((Steady::now() - start) / 4, 2ms, 200ms) +
+                           std::min<Steady::duration>(4 * (Steady::now() - asked_at), 2s);
+        stopped.wait_until(
+            lock, stop, std::min(Steady::now() + pause, deadline), [] { return false; });
+        asked_at = Steady::now();
+        try {
+            done = is_done();
+        } catch (const Error& error) {
+            if (error.code() == ErrorCode::closed || !control::is_outage(error)) throw;
+        }
+    }
+}
+
+// The transaction of a change. Default: a new one.
+struct Within {
+    Tx* tx = nullptr;
+    ClientSession* client = nullptr;
+};
+
+// Changes the promise `changed`, and wakes its waiters. After a client's commit, a worker does that.
+db::Results change_promise(
+    const std::shared_ptr<Store>& store, Within within, const std::string& changed,
+    const std::function<Effects(const sql::WorkflowSql&)>& changes) {
+    const auto wake = [store, changed] { resolve_now(*store, {changed}); };
+    if (within.client != nullptr) {
+        const auto kind = store->database()->kind();
+        db::inspect_for_client(
+            within.client, kind, {}, [&](const auto& read) { store->statements(read); });
+        const auto effects = changes(store->statements());
+        db::Results results;
+        db::write_atomically(*db::wrap_client(*within.client, kind), [&](db::Transaction& in) {
+            return results = in.finish(claim::effect_calls(effects));
+        });
+        if (!within.client->in_transaction()) wake();
+        return results;
+    }
+    if (within.tx == nullptr) {
+        auto results = store->write(changes(store->statements()));
+        wake();
+        return results;
+    }
+    auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
+    handler.after_commit(wake);
+    return handler.run(db::library_of(store->database()->kind()), [&](db::Transaction& in) {
+        const auto& sql =
+            store->statements([&](const std::string& text) { return store->read(in, text); });
+        return in.run(claim::effect_calls(changes(sql)));
+    });
+}
+
+bool send_event(
+    const std::shared_ptr<Store>& store, Within within, std::string_view name,
+    std::string_view value, std::chrono::milliseconds keep) {
+    store->check_name("an event", name);
+    store->check_duration("the time to keep an event", keep);
+    if (value.size() > max_value_bytes)
+        store->reject(fmt::format(
+            "the event's value has {} bytes, but the limit is {}: store it elsewhere, and send a "
+            "reference to it",
+            value.size(), max_value_bytes));
+    const auto now = store->now();
+    const Promise event{scope::of(scope::event, name),
+                        "",
+                        ResultState::done,
+                        std::string(value),
+                        now,
+                        keep,
+                        now + keep,
+                        store->next_serial()};
+    const auto results =
+        change_promise(store, within, event.scope, [&](const sql::WorkflowSql& sql) {
+            Effects changes{Store::insert(sql.add_promises, event)};
+            if (within.client != nullptr)
+                changes.push_back(store->bound(sql.select_promise(event)));
+            wake_waiters(*store, event.scope, changes);
+            return changes;
+        });
+    if (within.client == nullptr) return results.front().affected > 0;
+    const auto stored = sql::WorkflowSql::read_promises(results[1]); // clients count no rows
+    return !stored.empty() && stored.front().ordinal == event.ordinal;
+}
+
+void open_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+    store->check_name("a job group", name);
+    change_promise(store, within, scope::of(scope::group, name), [&](const auto&) {
+        return Effects{store->open_group(name)};
+    });
+}
+
+void close_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+    store->check_name("a job group", name);
+    const auto key = scope::of(scope::group, name);
+    const auto results = change_promise(store, within, key, [&](const sql::WorkflowSql& sql) {
+        auto changes = store->close_group(name, ResultState::done);
+        changes.push_back(store->bound(sql.select_promise({key})));
+        return changes;
+    });
+    const auto found = sql::WorkflowSql::read_promises(results[1]); // the wake-up is sent last
+    if (found.empty() || found.front().state == ResultState::pending) store->reject_unknown(key);
+}
+
+} // namespace
+
+std::unique_ptr<broker::Component> make_component(BrokerCore& core) {
+    return std::make_unique<Workflows>(core);
+}
+
+} // namespace detail::workflow
+
+std::string_view to_string(ResultState state) noexcept {
+    switch (state) {
+    case ResultState::pending: return "pending";
+    case ResultState::done: return "done";
+    case ResultState::dropped: return "dropped";
+    case ResultState::dead: return "dead";
+    case ResultState::cancelled: return "cancelled";
+    case ResultState::expired: return "expired";
+    case ResultState::deleted: break;
+    }
+    return "deleted";
+}
+
+const std::string& JobResult::required_value() const {
+    if (value) return *value;
+    if (state == ResultState::done && !error.empty())
+        throw Error(
+            ErrorCode::not_found,
+            printable(fmt::format("job {} is done, but {}", to_string(id), error)));
+    throw Error(
+        ErrorCode::not_found,
+        fmt::format(
+            "job {} has no result, because it {}", printable(to_string(id)),
+            state == ResultState::done ? "returned nothing"
+                                       : fmt::format("is {}", to_string(state))));
+}
+
+bool Delivery::keeps_result() const noexcept {
+    const auto* run = detail::workflow::run_of(*this);
+    return run != nullptr && run->keeps_result();
+}
+
+bool Delivery::requires_result() const noexcept {
+    const auto* run = detail::workflow::run_of(*this);
+    return run != nullptr && run->requires_result();
+}
+
+void Delivery::omit_result(std::string_view reason) const {
+    if (auto* run = detail::workflow::run_of(*this)) run->omit_result(reason);
+}
+
+void Delivery::set_encoded_result(std::string value) const {
+    if (auto* run = detail::workflow::run_of(*this)) run->set_result(std::move(value));
+}
+
+Workflow::Workflow(const Delivery& delivery) {
+    auto* job =
+        delivery ? dynamic_cast<detail::consume::Job*>(&detail::Access::state(delivery)) : nullptr;
+    if (job == nullptr)
+        throw Error(
+            ErrorCode::invalid_config,
+            "a Workflow needs the unsettled delivery that its handler was given");
+    run_ = std::static_pointer_cast<detail::workflow::Run>(job->require_attachment());
+}
+
+std::string Workflow::run_step(
+    std::string_view name, const std::function<std::string(Tx&)>& body) const {
+    return run_->run_step(name, body);
+}
+std::optional<std::string> Workflow::find_step(std::string_view name) const {
+    return run_->find_step(name);
+}
+std::string Workflow::store_step(std::string_view name, std::string_view value) const {
+    return run_->store_step(name, std::string(value));
+}
+void Workflow::sleep(std::string_view name, std::chrono::milliseconds duration) const {
+    run_->sleep(name, duration);
+}
+std::optional<std::string> Workflow::wait_for_event(
+    std::string_view name, std::optional<std::chrono::milliseconds> timeout) const {
+    return run_->wait_for_event(name, timeout);
+}
+std::vector<JobResult> Workflow::await(const std::vector<Id>& jobs) const {
+    return run_->await(jobs);
+}
+GroupStatus Workflow::await_group(std::string_view name) const {
+    return run_->await_group(std::string(name));
+}
+std::vector<JobResult> Workflow::parents() const { return run_->parents(); }
+bool Workflow::suspended() const noexcept { return run_->waits(); }
+
+WorkflowClient::WorkflowClient(Broker& broker, const AnyTable& table)
+    : store_(std::make_shared<detail::workflow::Store>(
+          broker, detail::TableSpec(detail::Access::description(table)))) {}
+
+// Keeps each result once it has it, because a short expiry may pass while the others are awaited.
+std::vector<JobResult> WorkflowClient::results(
+    const std::vector<Id>& jobs, std::chrono::milliseconds timeout, std::stop_token stop) const {
+    using namespace detail::workflow;
+    std::vector<JobResult> all(jobs.size());
+    const auto is_pending = [](const JobResult& one) { return one.state == ResultState::pending; };
+    poll_until(timeout, stop, [&] {
+        Names scopes;
+        for (std::size_t i = 0; i < jobs.size(); ++i) {
+            if (is_pending(all[i]))
+                scopes.push_back(scope::of(scope::job, store_->key_of(jobs[i])));
+        }
+        Reader reader(*store_);
+        auto promises = reader.promises(scopes, true);
+        reader.omit_reused_ids(promises);
+        auto found = reader.results(scopes, promises);
+        for (auto next = found.begin(); auto& one : all) {
+            if (is_pending(one)) one = std::move(*next++);
+        }
+        return std::ranges::none_of(all, is_pending);
+    });
+    return all;
+}
+
+bool WorkflowClient::send_event(
+    std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, {}, name, value, keep);
+}
+bool WorkflowClient::send_event(
+    Tx& tx, std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, {.tx = &tx}, name, value, keep);
+}
+bool WorkflowClient::send_event(
+    ClientSession& session, std::string_view name, std::string_view value,
+    std::chrono::milliseconds keep) const {
+    return detail::workflow::send_event(store_, {.client = &session}, name, value, keep);
+}
+
+void WorkflowClient::open_group(std::string_view name) const {
+    detail::workflow::open_group(store_, {}, std::string(name));
+}
+void WorkflowClient::open_group(Tx& tx, std::string_view name) const {
+    detail::workflow::open_group(store_, {.tx = &tx}, std::string(name));
+}
+void WorkflowClient::open_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::open_group(store_, {.client = &session}, std::string(name));
+}
+
+void WorkflowClient::close_group(std::string_view name) const {
+    detail::workflow::close_group(store_, {}, std::string(name));
+}
+void WorkflowClient::close_group(Tx& tx, std::string_view name) const {
+    detail::workflow::close_group(store_, {.tx = &tx}, std::string(name));
+}
+
+void WorkflowClient::close_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::close_group(store_, {.client = &session}, std::string(name));
+}
+
+GroupStatus WorkflowClient::group(
+    std::string_view name, std::chrono::milliseconds timeout, std::stop_token stop) const {
+    using namespace detail::workflow;
+    store_->check_name("a job group", name);
+    if (timeout.count() > 0)
+        poll_until(timeout, stop, [&] {
+            const auto found = Reader(*store_).outcomes({scope::of(scope::group, name)});
+            return found.empty() || found.begin()->second.state != ResultState::pending;
+        });
+    return Reader(*store_).group(std::string(name));
+}
+
+std::vector<JobResult> WorkflowClient::group_results(std::string_view name) const {
+    store_->check_name("a job group", name);
+    return detail::workflow::Reader(*store_).group_results(std::string(name));
+}
+
+} // namespace rowq

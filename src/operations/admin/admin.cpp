@@ -1,0 +1,593 @@
+// Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
+#include "engine/control/job_canceller.hpp"
+#include "engine/preflight/topology.hpp"
+#include "features/workflow/wake_pass.hpp"
+#include "foundation/base/uuid.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "operations/admin/bulk_change.hpp"
+#include "operations/admin/doctor/doctor.hpp"
+#include "operations/admin/error_groups.hpp"
+#include "operations/admin/explain/explain.hpp"
+#include "operations/admin/job_list.hpp"
+#include "operations/admin/job_tables.hpp"
+#include "operations/admin/limits.hpp"
+#include "operations/admin/queue_stats.hpp"
+#include "operations/admin/schedules.hpp"
+#include "operations/admin/source.hpp"
+#include "operations/admin/workflows.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/claims/settlement.hpp"
+#include "storage/sql/workflow/workflow_queries.hpp"
+
+#include <rowq/admin.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+namespace rowq::detail::admin { namespace {
+
+using Effect = sql::CancelEffect;
+
+// Returns the view of the table that has the job: the job table, unless only the dead-letter table
+// does. Leaves out the heartbeats, which lag behind the locks.
+sql::JobView view_with_job(const JobTables& tables, const Id& id, Effect effect) {
+    const auto has_job = [&](const sql::JobView& view) {
+        return !read_job_infos(tables, view, {.ids = {id}}, 0).empty();
+    };
+    const auto* view = &tables.views().front();
+    if (tables.views().size() > 1 && has_job(tables.views().back())) {
+        if (!has_job(*view))
+            view = &tables.views().back();
+        else if (effect == Effect::remove)
+            throw tables.invalid(
+                "the job table and the dead-letter table both have a job with this id: leave the "
+                "dead letter out to delete the first, or select the second by its state, dead");
+    }
+    return {view->t, view->dead_letter_queue, view->is_dead_letter_table};
+}
+
+// A request from an earlier call must not hit the job again after a redrive.
+void withdraw_requests(const JobTables& tables, const Id& id) {
+    if (std::ranges::count(tables.live().cancel_requests, id) == 0) return;
+    const Target& target = tables.target();
+    auto shared = require_shared_state(target.database, target.table, "cancelling a job");
+    for (const auto& request : shared.directives().requests) {
+        if (request.job == rowq::to_string(id)) shared.remove_request(request.id);
+    }
+}
+
+// Updates the result of each job, which stays `requested` if it is in flight for longer than `wait`.
+void request_and_wait(
+    const Target& target, const control::JobCanceller& canceller, Effect effect,
+    std::span<control::JobCanceller::Attempt> jobs, std::chrono::milliseconds wait) {
+    using std::chrono::milliseconds, std::chrono::steady_clock;
+    constexpr milliseconds retry_interval{50};
+    if (jobs.empty()) return;
+    auto shared = require_shared_state(
+        target.database, target.table, "stopping a job that is running or locked");
+    std::vector<control::CancelRequest> requests;
+    for (const auto& job : jobs) {
+        requests.push_back(
+            {format_uuid(as_chars(generate_uuid())), rowq::to_string(job.id), effect,
+             job.fingerprint});
+        shared.add_request(requests.back());
+    }
+    const auto start = steady_clock::now();
+    for (;;) {
+        const auto waited = std::chrono::floor<milliseconds>(steady_clock::now() - start);
+        bool in_flight = false;
+        for (std::size_t i = 0; i < jobs.size(); ++i) {
+            if (jobs[i].result != CancelResult::requested) continue;
+            jobs[i].result = canceller.complete(requests[i], shared, target.now + waited);
+            in_flight |= jobs[i].result == CancelResult::requested;
+        }
+        if (!in_flight || waited >= wait) return;
+        std::this_thread::sleep_for(std::min(retry_interval, wait - waited));
+    }
+}
+
+// Whether a job that has ended was cancelled, as far as the table's columns can tell.
+bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& id) {
+    const auto jobs = read_job_infos(tables, tables.narrowed_to(id, view), {.ids = {id}}, 0);
+    if (jobs.empty()) return false;
+    const JobInfo& job = jobs.begin()->second;
+    if (!view.t.table.records_failures()) return job.state == JobState::dead;
+    return lifecycle::stored_state(
+               job.state, job.last_error.value_or(""), view.t.table.has_dead_state()) ==
+           lifecycle::State::cancelled;
+}
+
+// Implements Admin::cancel() and Admin::delete_job().
+// Changes the job's row at once if no worker holds it. Otherwise stores a request, which makes the
+// workers interrupt and release the job and never start it again. Whoever then finds the row free,
+// this call or a worker, changes it and deletes the request.
+CancelResult cancel_job(
+    const JobTables& tables, const Id& given, bool deletes, std::chrono::milliseconds wait) {
+    const Target& target = tables.target();
+    const auto id = canonical_id(target, given);
+    if (!id) return CancelResult::not_found;
+    const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
+    const auto view = view_with_job(tables, *id, effect);
+    const control::JobCanceller canceller(
+        target.database, view, effect, transition_effects(target),
+        target.database.lock_limits(default_lock_timeout));
+    auto job = canceller.attempt(*id, 0, target.now);
+    if (job.result != CancelResult::requested) {
+        withdraw_requests(tables, job.result == CancelResult::not_found ? *id : job.id);
+        return job.result;
+    }
+
+    // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
+    request_and_wait(target, canceller, effect, {&job, 1}, wait);
+    const auto result = job.result;
+    if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
+        return CancelResult::cancelled;
+    if (result != CancelResult::not_found) return result;
+    return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;
+}
+
+// Performs one action on many jobs: checks its arguments and chooses its statements.
+// `source` and `options` must outlive it.
+class BulkActions {
+public:
+    BulkActions(const Source& source, const JobFilter& filter, const BulkOptions& options)
+        : source_(source),
+          options_(options),
+          tables_(source.open()),
+          filter_{.state = filter.state},
+          inputs_{.now = tables_.target().now, .due_at = tables_.target().now} {
+        if (options.limit && *options.limit < 0)
+            throw tables_.invalid("the limit must not be negative");
+        // An unset variable in a script must not select nearly every job.
+        if (!filter.state && filter.ids.empty() &&
+            (filter.error == "" || filter.queue == "" || filter.search == "" || filter.kind == ""))
+            throw tables_.invalid(
+                "an empty error, queue, kind or search needs a state or ids as well");
+        if (auto checked = tables_.checked(filter)) {
+            filter_ = std::move(*checked);
+            ids_ = std::exchange(filter_.ids, {});
+        }
+    }
+
+    std::int64_t retry_now() {
+        if (filter_.state == JobState::waiting)
+            throw tables_.invalid(
+                "waiting jobs cannot be retried, because they must not run before their waits have ended");
+        require_state(Event::retry_now, "retried (a redrive revives dead ones)");
+        select_by_default(JobState::retrying);
+        if (!tables_.target().table.has(Role::due_at))
+            throw tables_.invalid("the table has no due_at column, so every queued job is due");
+        return run(Event::retry_now, [&](const sql::JobView& view) {
+            return sql::retry_statements(view, filter_);
+        });
+    }
+
+    std::int64_t cancel() {
+        require_state(Event::cancel, "cancelled in bulk");
+        const Target& target = tables_.target();
+        const auto failure = query::failure_record(
+            target.table, sql::failure_limits(target.table_sql()),
+            {.time = target.now, .state = lifecycle::State::cancelled});
+        inputs_.failure = failure.get();
+        return run(Event::cancel, [&](const sql::JobView& view) {
+            return sql::cancel_statements(view, filter_);
+        });
+    }
+
+    std::int64_t move(const std::string& to) {
+        require_state(Event::move, "moved (a redrive moves dead ones)");
+        check_destination(to);
+        return run(Event::move, [&](const sql::JobView& view) {
+            return sql::move_statements(view, filter_, to);
+        });
+    }
+
+    std::int64_t remove() {
+        if (filter_.state == JobState::running)
+            throw tables_.invalid("running jobs cannot be deleted in bulk: delete them one by one");
+        return run(Event::remove, [&](const sql::JobView& view) {
+            return sql::delete_statements(view, filter_);
+        });
+    }
+
+    std::int64_t redrive(const std::optional<std::string>& to) try {
+        require_state(Event::redrive, "redriven");
+        select_by_default(JobState::dead);
+        require_dead_jobs();
+        const sql::JobView& home = tables_.views().front();
+        if (to) check_destination(*to);
+        if (!to && !home.dead_letter_queue.empty() && !home.t.has(Role::errors))
+            throw tables_.invalid(
+                "the table has no errors column that records where a dead letter came from: "
+                "name the destination queue");
+        inputs_.destination = to.value_or("");
+
+        return run(Event::redrive, [&](const sql::JobView& view) {
+            return sql::redrive_statements(view, filter_, home.t, to.has_value());
+        });
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::duplicate) throw;
+        const Target& target = tables_.target();
+        const auto text = fmt::format(
+            "a job in {} has the same unique key as an existing row: change or delete one",
+            target.options.dead_letter.empty() ? target.table.name() : target.options.dead_letter);
+        throw Error(error.code(), text, error.details()).at(target.table.name(), "");
+    }
+
+    std::int64_t purge(std::chrono::milliseconds age) {
+        require_state(Event::prune, "purged");
+        const JobState state = filter_.state.value_or(JobState::done);
+        filter_.state = state;
+        const Target& target = tables_.target();
+        if (state != JobState::done)
+            require_dead_jobs();
+        else if (!target.table.keeps_done_jobs())
+            throw tables_.invalid(
+                "no processed_at or status is declared, and without one finished jobs are deleted at "
+                "once; if the column exists, declare it");
+        if (age.count() < 0) throw tables_.invalid("the age must not be negative");
+        std::optional<Timestamp> ended_by;
+        if (age.count() > 0) {
+            if (!sql::records_end_time(tables_.views().back(), state))
+                throw tables_.invalid(fmt::format(
+                    "no column tells a job's age; declare {}, locked_at or created_at, "
+                    "or pass an age of 0 to delete all {} jobs",
+                    state != JobState::done ? "failed_at" : "processed_at",
+                    rowq::to_string(state)));
+            const auto since_1970 =
+                std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
+            ended_by = target.now - std::min(age, since_1970);
+        }
+        return run(Event::prune, [&](const sql::JobView& view) {
+            return sql::delete_statements(view, filter_, ended_by);
+        });
+    }
+
+private:
+    using Event = lifecycle::Event;
+
+    void require_state(Event event, std::string_view action) const {
+        const auto states = lifecycle::unclaimed_states_for(event);
+        if (!filter_.state || std::ranges::count(states, *filter_.state) > 0) return;
+        std::vector<std::string> names;
+        for (const JobState state : states) names.emplace_back(rowq::to_string(state));
+        throw tables_.invalid(
+            fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
+    }
+
+    // Jobs that are named by id may be in any state that the action applies to.
+    void select_by_default(JobState state) {
+        if (!filter_.state && ids_ && ids_->empty()) filter_.state = state;
+    }
+
+    void check_destination(const std::string& to) const {
+        const sql::JobView& home = tables_.views().front();
+        if (!home.t.has(Role::queue))
+            throw tables_.invalid("the table has no queue column: name no destination queue");
+        if (to.empty() || !is_text_id(to) || to == home.dead_letter_queue)
+            throw tables_.invalid(
+                "the destination must be a queue other than the dead-letter queue");
+        const auto problem = preflight::problem_with_destination(
+            tables_.target().database, home.t, home.dead_letter_queue, to);
+        if (!problem.empty())
+            throw tables_.invalid(fmt::format(
+                "\"{}\" cannot be the destination, because {}: name another queue", to, problem));
+    }
+
+    void require_dead_jobs() const {
+        if (!tables_.target().table.has_dead_state() && !tables_.views().back().has_dead_letters())
+            throw tables_.invalid(
+                "the table has no failed_at column or dead status: name its dead-letter queue or table");
+    }
+
+    std::int64_t run(Event event, BulkChange::Statements statements) try {
+        if (!ids_) return 0;
+        return BulkChange(
+                   source_, tables_, options_, filter_, event, std::move(statements), inputs_)
+            .run(*ids_);
+    } catch (const Error& error) {
+        throw error.at(tables_.target().table.name(), "");
+    }
+
+    const Source& source_;
+    const BulkOptions& options_;
+    JobTables tables_;
+    JobFilter filter_;                   // without its ids
+    std::optional<std::vector<Id>> ids_; // empty: the filter names only impossible ids
+    query::Inputs inputs_;
+};
+
+// Implements Admin::cancel_group(). The queued members come first, or workers would only replace the
+// running ones by them.
+class GroupCanceller {
+public:
+    explicit GroupCanceller(const Source& source) : source_(source) {}
+
+    GroupCancellation cancel(const std::string& name, std::chrono::milliseconds wait) {
+        store_.check_name("a job group", name);
+        if (const auto group = workflow::Reader(store_).group(name);
+            group.complete() && !group.cancelled)
+            return {};
+        store_.write(store_.close_group(name, ResultState::cancelled));
+        workflow::Names members;
+        for (const auto& scope :
+             store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
+            members.push_back(as_text(scope).value_or(""));
+        cancel_in_flight(cancel_queued(members), wait);
+        workflow::resolve_now(store_, {sql::scope::of(sql::scope::group, name)});
+        source_.wake();
+        return result_;
+    }
+
+private:
+    // Returns the members that are still unfinished.
+    std::vector<Id> cancel_queued(std::span<const std::string> members) {
+        constexpr std::size_t members_per_action = 1'000;
+        std::vector<Id> skipped;
+        while (!members.empty()) {
+            const auto some = members.first(std::min(members.size(), members_per_action));
+            members = members.subspan(some.size());
+            workflow::Names jobs;
+            for (const auto& scope : some) jobs.push_back(sql::scope::subject(scope));
+            const auto count =
+                BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
+            result_.cancelled += count;
+            if (count == std::ssize(jobs)) continue;
+            for (const auto& [scope, promise] :
+                 workflow::Reader(store_).promises({some.begin(), some.end()})) {
+                if (promise.state == ResultState::pending)
+                    skipped.push_back(store_.id_of(sql::scope::subject(scope)));
+            }
+        }
+        return skipped;
+    }
+
+    void cancel_in_flight(const std::vector<Id>& ids, std::chrono::milliseconds wait) {
+        const sql::JobView view{target_.table_sql()};
+        const auto effect = sql::cancel_effect(target_.table);
+        const control::JobCanceller canceller(
+            target_.database, view, effect, transition_effects(target_),
+            target_.database.lock_limits(default_lock_timeout));
+        std::vector<control::JobCanceller::Attempt> jobs;
+        for (const auto& id : ids) {
+            auto job = canceller.look(id, 0, target_.now);
+            if (job.result == CancelResult::finished || job.result == CancelResult::not_found)
+                continue;
+            job.result = CancelResult::requested;
+            jobs.push_back(std::move(job));
+        }
+        request_and_wait(target_, canceller, effect, jobs, wait);
+        workflow::Names ended;
+        for (const auto& job : jobs) {
+            if (job.result != CancelResult::requested)
+                ended.push_back(sql::scope::of(sql::scope::job, rowq::to_string(job.id)));
+        }
+        result_.requested = std::ssize(jobs) - std::ssize(ended);
+        for (const auto& [scope, promise] : workflow::Reader(store_).promises(ended)) {
+            if (promise.state != ResultState::done) ++result_.cancelled;
+        }
+    }
+
+    const Source& source_;
+    const Target target_ = source_.open();
+    workflow::Store store_{target_.connection, clock_at(target_), {}, target_.table};
+    GroupCancellation result_;
+};
+
+[[noreturn]] void reject_argument(const TableSpec& table, std::string_view text) {
+    throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
+}
+
+Timestamp first_minute_of(const Target& target, std::chrono::minutes period) {
+    using std::chrono::minutes;
+    if (period < minutes(1) || period > sql::counter_retention)
+        reject_argument(target.table, "the period of activity must be between 1 min and 24 h");
+    return std::chrono::floor<minutes>(target.now) - period + minutes(1);
+}
+
+void check_pausable(const TableSpec& table, const std::optional<std::string>& queue) {
+    if (!queue) return;
+    if (!table.has(Role::queue))
+        reject_argument(table, "the table has no queue column: leave the queue out");
+    if (queue->empty() || queue->size() > sql::max_shared_queue_bytes || !is_text_id(*queue))
+        reject_argument(
+            table, fmt::format(
+                       "the queue's name must be UTF-8 text of 1 to {} bytes",
+                       sql::max_shared_queue_bytes));
+}
+
+bool has_pause(control::SharedState& shared, const std::optional<std::string>& queue) {
+    return std::ranges::count(shared.directives().pauses, queue, &Pause::queue) > 0;
+}
+
+// These do not touch the job table, so they work while a migration has it locked.
+bool pause(
+    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
+    check_pausable(table, queue);
+    auto shared = require_shared_state(database, table, "pausing a queue");
+    const bool was_paused = has_pause(shared, queue);
+    shared.pause(queue.value_or("")); // restores its row or its record, if one is missing
+    return !was_paused;
+}
+
+bool resume(
+    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
+    check_pausable(table, queue);
+    auto shared = require_shared_state(database, table, "resuming a queue");
+    if (queue && has_pause(shared, std::nullopt))
+        reject_argument(
+            table, "the whole table is paused: resume it without naming a queue, and then pause "
+                   "the queues that should stay paused");
+    const bool was_paused = queue ? has_pause(shared, queue) : !shared.directives().pauses.empty();
+    return shared.resume(queue.value_or("")) || was_paused;
+}
+
+}} // namespace rowq::detail::admin
+
+namespace rowq {
+
+namespace admin = detail::admin;
+
+Admin::Admin(Broker& broker, const AnyTable& table, AdminOptions options)
+    : source_(std::make_shared<const admin::Source>(
+          broker, detail::Access::description(table), std::move(options))) {}
+
+// Reading jobs.
+
+TableInfo Admin::info() const { return admin::table_info(admin::JobTables(source_->open())); }
+
+TableStats Admin::stats(const StatsOptions& options) const {
+    return admin::table_stats(admin::JobTables(source_->open()), options);
+}
+
+JobPage Admin::list(const JobQuery& query) const {
+    return admin::list_jobs(admin::JobTables(source_->open()), query);
+}
+
+std::optional<JobDetails> Admin::show(const Id& id) const {
+    return admin::find_job(admin::JobTables(source_->open()), id);
+}
+
+std::vector<ErrorGroup> Admin::error_groups(const JobFilter& filter) const {
+    return admin::error_groups(admin::JobTables(source_->open()), filter);
+}
+
+// Workflows.
+
+std::optional<JobWorkflow> Admin::workflow(const Id& id, std::size_t value_bytes) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).workflow_of(id, value_bytes);
+}
+
+GroupPage Admin::groups(const std::string& after, std::size_t limit) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).groups(after, limit);
+}
+
+std::optional<GroupDetails> Admin::show_group(const std::string& name) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).show_group(name);
+}
+
+GroupCancellation Admin::cancel_group(
+    const std::string& name, std::chrono::milliseconds wait) const {
+    return admin::GroupCanceller(*source_).cancel(name, wait);
+}
+
+// Actions on many jobs.
+
+std::int64_t Admin::retry_now(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).retry_now();
+}
+
+std::int64_t Admin::cancel_all(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).cancel();
+}
+
+std::int64_t Admin::move(
+    const JobFilter& filter, const std::string& to, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).move(to);
+}
+
+std::int64_t Admin::delete_all(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).remove();
+}
+
+std::int64_t Admin::redrive(
+    const JobFilter& filter, const BulkOptions& options,
+    const std::optional<std::string>& to) const {
+    return admin::BulkActions(*source_, filter, options).redrive(to);
+}
+
+std::int64_t Admin::purge(
+    std::chrono::milliseconds age, const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).purge(age);
+}
+
+// State that is shared with the workers.
+
+std::vector<Activity> Admin::activity(
+    const std::optional<std::string>& queue, std::chrono::minutes period) const {
+    const auto target = source_->open();
+    using std::chrono::milliseconds, std::chrono::minutes;
+    const Timestamp first = admin::first_minute_of(target, period);
+    const Timestamp last = std::chrono::floor<minutes>(target.now);
+    auto counted = admin::require_shared_state(target.database, target.table, "reading activity")
+                       .counters(queue, first);
+    std::vector<Activity> all;
+    for (Timestamp minute = first; minute <= last; minute += minutes(1)) {
+        const auto& c = counted[minute];
+        all.push_back({minute, c.started, c.succeeded, c.retried, c.dead, c.dropped});
+        if (c.waits == 0) continue;
+        all.back().mean_wait = milliseconds(c.total_wait_ms / c.waits);
+        all.back().max_wait = milliseconds(c.max_wait_ms);
+    }
+    return all;
+}
+
+std::vector<RunStats> Admin::run_stats(std::chrono::minutes period) const {
+    const auto target = source_->open();
+    const Timestamp first = admin::first_minute_of(target, period);
+    return admin::require_shared_state(target.database, target.table, "reading run times")
+        .run_stats(first);
+}
+
+std::vector<WorkerInfo> Admin::workers() const {
+    return admin::require_shared_state(
+               *source_->database(), source_->described(), "listing workers")
+        .workers();
+}
+
+bool Admin::pause(const std::optional<std::string>& queue) const {
+    return admin::pause(*source_->database(), source_->described(), queue);
+}
+
+bool Admin::resume(const std::optional<std::string>& queue) const {
+    return admin::resume(*source_->database(), source_->described(), queue);
+}
+
+std::vector<Pause> Admin::pauses() const {
+    return admin::read_pauses(*source_->database(), source_->described());
+}
+
+void Admin::set_limit(const Limit& limit) const {
+    admin::set_limit(*source_->database(), source_->described(), limit);
+}
+
+bool Admin::declare_limit(const Limit& limit) const {
+    return admin::declare_limit(*source_->database(), source_->described(), limit);
+}
+
+bool Admin::delete_limit(const std::string& queue, bool per_partition_key) const {
+    return admin::delete_limit(
+        *source_->database(), source_->described(), queue, per_partition_key);
+}
+
+std::vector<LimitStatus> Admin::limits() const {
+    return admin::list_limits(*source_->database(), source_->described());
+}
+
+CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
+    return admin::cancel_job(admin::JobTables(source_->open()), id, false, wait);
+}
+
+CancelResult Admin::delete_job(const Id& id, std::chrono::milliseconds wait) const {
+    return admin::cancel_job(admin::JobTables(source_->open()), id, true, wait);
+}
+
+// Diagnosis of one job.
+
+Explanation Admin::explain(const Id& id) const {
+    auto explanation = admin::explain(*source_, id);
+    admin::explain_blocked_schedules(*source_, explanation);
+    return explanation;
+}
+
+// Diagnosis of the database.
+
+DoctorReport Admin::doctor(const DoctorOptions& options) const {
+    return admin::doctor(*source_, options);
+}
+std::vector<StatementPlan> Admin::statements() const { return admin::statements(*source_); }
+
+} // namespace rowq

@@ -1,0 +1,586 @@
+// Starts from symptoms: finds the jobs that do not get done, and asks explain() for the cause. So a
+// cause that no other check knows still yields a finding.
+#include "operations/admin/doctor/examination.hpp"
+#include "operations/admin/explain/explain.hpp"
+#include "operations/admin/explain/reasons.hpp"
+#include "operations/admin/job_list.hpp"
+#include "operations/admin/limits.hpp"
+#include "operations/admin/scan_walker.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/reports/explain.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <thread>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+struct OldestJob {
+    Id id;
+    std::string queue;
+    bool deferred = false;
+    std::optional<Timestamp> due_since = {}; // empty if the table has no such time
+    std::optional<std::string> kind = {};    // empty until it has been read
+};
+
+// Finds the oldest due job of every queue. In the claim index, that is the first of one of the queue's
+// priorities, so the walk jumps over all others, and its cost does not depend on a queue's length.
+class OldestJobs {
+public:
+    explicit OldestJobs(const JobTables& tables) : tables_(tables) {
+        for (const auto& scan : sql::choose_scans(view_, JobState::due)) walk(scan);
+    }
+
+    std::map<std::string, OldestJob> by_queue;
+    bool complete = true;
+
+private:
+    using Key = std::vector<Value>;
+    static constexpr std::int64_t rows_per_query = 200;
+    static constexpr int max_jumps_per_queue = 20;
+    static constexpr std::chrono::seconds max_time{20};
+
+    void walk(const sql::JobScan& scan) {
+        const bool can_jump = scan.by_queue || !view_.t.has(Role::queue);
+        const std::size_t queue_size = scan.by_queue ? 1 : 0;
+        std::optional<ScanWalker> walker;
+        const auto start_after = [&](Key key) {
+            walker.emplace(
+                tables_, view_, scan,
+                sql::conjunction(
+                    {sql::has_base_state(view_, JobState::due), sql::matches_filter(view_, {})}),
+                JobState::due, PageCursor{.key = std::move(key)});
+        };
+        std::map<std::string, int> jumps;
+        for (start_after({}); !walker->finished();) {
+            if (std::chrono::steady_clock::now() > deadline_ ||
+                (scan.index == nullptr && walker->rows_read() > small_table_rows)) {
+                complete = false;
+                return;
+            }
+            const auto matches = walker->next(rows_per_query);
+            if (matches.empty()) continue;
+            add(matches);
+            if (!can_jump) continue;
+            Key key = matches.back().key;
+            const auto queue = scan.by_queue ? as_text(key.front()).value_or("") : "";
+            const bool has_enough = ++jumps[queue] > max_jumps_per_queue;
+            key.resize(has_enough ? queue_size : scan.due_column.value_or(queue_size));
+            if (key.empty()) return;
+            start_after(std::move(key));
+        }
+    }
+
+    void add(const std::vector<ScanWalker::Match>& matches) {
+        std::vector<Id> ids;
+        std::set<Id> deferred;
+        for (const auto& match : matches) {
+            if (match.id) ids.push_back(*match.id);
+            if (match.id && match.state == JobState::deferred) deferred.insert(*match.id);
+        }
+        if (ids.empty()) return;
+        const auto select = sql::select_due_times(view_.t, ids);
+        const auto rows = tables_.read(select);
+        const TableSpec& table = view_.t.table;
+        const auto rank = [](const OldestJob& one) {
+            return std::tie(one.deferred, one.due_since, one.id);
+        };
+        for (std::size_t i = 0; i < rows.rows(); ++i) {
+            const Id id = query::decode_id(select, rows.at(i, 0)).value();
+            OldestJob job{
+                id, as_text(rows.at(i, 1)).value_or(table.null_queue()), deferred.contains(id),
+                table.time(Role::due_at).decode(rows.at(i, 2))};
+            if (!job.due_since) job.due_since = table.time(Role::created_at).decode(rows.at(i, 3));
+            auto& oldest = by_queue.try_emplace(job.queue, job).first->second;
+            if (rank(job) < rank(oldest)) oldest = std::move(job);
+        }
+    }
+
+    const JobTables& tables_;
+    const sql::JobView& view_ = tables_.views().front();
+    const std::chrono::steady_clock::time_point deadline_ =
+        std::chrono::steady_clock::now() + max_time;
+};
+
+// What the workers of one queue report together, or those that handle one kind.
+struct QueuePulse {
+    QueuePulse(
+        const LiveState& live, const std::string& queue,
+        const std::optional<std::string>& kind = {}) {
+        for (const auto& worker : live.workers) {
+            for (const auto& subscription : worker.subscriptions) {
+                const auto& kinds = subscription.kinds;
+                has_kinds |= subscription.serves(queue) && !kinds.empty();
+                if (kind && !kinds.empty() && std::ranges::count(kinds, *kind) == 0) continue;
+                if (subscription.serves(queue)) add(worker, subscription);
+            }
+        }
+    }
+
+    bool has_workers = false;
+    bool has_kinds = false; // some of the queue's workers handle only certain kinds
+    RecentOutcomes outcomes;
+    bool all_failing = true; // the latest attempt of each worker
+    std::optional<LiveState::Running> longest_running;
+
+private:
+    void add(const WorkerInfo& worker, const WorkerSubscription& subscription) {
+        has_workers = true;
+        const auto& own = subscription.outcomes;
+        outcomes.succeeded_at = std::max(outcomes.succeeded_at, own.succeeded_at);
+        outcomes.longest_run = std::max(outcomes.longest_run, own.longest_run);
+        if (own.failed_job && own.failed_at > outcomes.failed_at) {
+            outcomes.failed_job = own.failed_job;
+            outcomes.failed_at = own.failed_at;
+        }
+        outcomes.failures += own.failures;
+        all_failing &= own.failures > 0 || !own.succeeded_at;
+        for (const auto& job : subscription.running) {
+            if (!longest_running || job.started_at < longest_running->job.started_at)
+                longest_running = {job, worker.name};
+        }
+    }
+};
+
+bool has_code(const Reason& reason, std::initializer_list<std::string_view> codes) {
+    return std::ranges::count(codes, reason.code) > 0;
+}
+
+std::optional<Timestamp> time_in(const Reason& reason, std::string_view name) {
+    const auto found = std::ranges::find(reason.evidence, name, &Evidence::value_type::first);
+    return found == reason.evidence.end() ? std::nullopt : parse_timestamp(found->second);
+}
+
+class ProgressCheck {
+public:
+    explicit ProgressCheck(Examination& exam) : exam_(exam) { refresh(); }
+
+    void run() {
+        if (auto policies = own_row_security(tables_->target()); !policies.empty())
+            exam_.add(
+                {"row_security",
+                 Severity::warning,
+                 "jobs may be hidden from this user, and so from the doctor and from its workers",
+                 {{"policies", std::move(policies)}},
+                 "run the doctor as the table's owner, add a policy, or give the user BYPASSRLS"});
+        const auto suspects = find_suspects();
+        const auto lease = unreported_lease();
+        // Heartbeats lag, and other programs' workers send none. So whatever seems stalled is looked
+        // at again when the next heartbeats are in, to see whether it has moved.
+        if (!suspects.empty() || !unexplained_.empty() || lease) {
+            std::this_thread::sleep_for(control::sync_interval * 1.5);
+            refresh();
+        }
+        for (const auto& [job, first] : suspects) {
+            const auto cause = cause_of_stall(job);
+            if (cause && (cause->code != "running" || first.code == "running")) report(job, *cause);
+        }
+        report_unexplained();
+        if (lease && lease == unreported_lease())
+            add(
+                {"orphaned_lease", Severity::warning,
+                 "a job has a long lease, but no worker reports that it runs the job", *lease,
+                 "unless another program is running it, clear its lease with SQL"});
+        check_crash_loops();
+        std::set<std::pair<std::string, std::optional<std::string>>> served;
+        for (const auto& worker : live().workers) {
+            for (const auto& one : worker.subscriptions)
+                served.emplace(
+                    one.queue, one.kinds.empty() ? std::nullopt : std::optional(one.kinds[0]));
+        }
+        for (const auto& [queue, kind] : served) {
+            const QueuePulse pulse(live(), queue, kind);
+            check_failures(queue, pulse);
+            check_run_time(pulse);
+        }
+        if (!reported_.contains("jobs_failing")) check_failing_kinds();
+    }
+
+private:
+    static constexpr std::chrono::seconds max_explain_time{10}; // each job takes some dozen queries
+
+    void refresh() { tables_ = std::make_unique<JobTables>(exam_.source().open()); }
+    [[nodiscard]] const LiveState& live() const { return tables_->live(); }
+    [[nodiscard]] Timestamp now() const { return tables_->target().now; }
+
+    void add(Finding finding) {
+        if (++reported_[finding.code] <= sql::threshold::findings) exam_.add(std::move(finding));
+    }
+
+    // Since when a working queue has finished a job. That is long ago if its jobs take long.
+    [[nodiscard]] Timestamp horizon(const QueuePulse& pulse) const {
+        return now() - std::max<std::chrono::milliseconds>(
+                           {max_age_, 2 * pulse.outcomes.longest_run, 2 * control::sync_interval});
+    }
+
+    // The counters cover workers that have just restarted, and those of older versions.
+    [[nodiscard]] bool finishes_jobs(
+        const std::string& queue, const std::optional<std::string>& kind) const {
+        const QueuePulse pulse(live(), queue, kind);
+        if (pulse.outcomes.succeeded_at || !pulse.has_workers || pulse.has_kinds)
+            return pulse.outcomes.succeeded_at > horizon(pulse);
+        const auto minutes =
+            require_shared_state(exam_.database(), tables_->target().table, "")
+                .counters(queue, std::chrono::floor<std::chrono::minutes>(horizon(pulse)));
+        return std::ranges::any_of(
+            minutes, [](const auto& one) { return one.second.succeeded > 0; });
+    }
+
+    [[nodiscard]] bool is_old(const OldestJob& job) const {
+        return !job.due_since || now() - *job.due_since >= max_age_;
+    }
+
+    // Jobs in a dead-letter queue look due, but no worker is meant to run them.
+    [[nodiscard]] bool is_dead_letter(const std::string& queue) const {
+        return !queue.empty() && std::ranges::any_of(live().workers, [&](const WorkerInfo& one) {
+            return std::ranges::count(one.subscriptions, queue, &WorkerSubscription::dead_letter) >
+                   0;
+        }) && !QueuePulse(live(), queue).has_workers;
+    }
+
+    // A rate tells in advance that a job will wait too long.
+    [[nodiscard]] std::set<std::string> queues_with_slow_rates() const try {
+        std::set<std::string> queues;
+        for (const auto& status : list_limits(exam_.database(), tables_->target().table)) {
+            const auto& rate = status.limit.rate;
+            if (rate && rate->period / rate->jobs > max_age_) queues.insert(status.limit.queue);
+        }
+        return queues;
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
+        return {};
+    }
+
+    [[nodiscard]] std::vector<JobInfo> some_jobs(const JobFilter& filter, std::size_t limit) const {
+        auto jobs = list_jobs(*tables_, {.filter = filter, .limit = limit}).jobs;
+        std::erase_if(jobs, [](const JobInfo& job) { return !job.id; });
+        return jobs;
+    }
+
+    // A queue that moves can hide a kind that does not, behind older jobs.
+    void add_idle_kinds(const OldestJob& oldest, std::vector<OldestJob>& jobs) {
+        if (!tables_->target().table.has(Role::kind) || !QueuePulse(live(), oldest.queue).has_kinds)
+            return;
+        for (const auto& queue : exam_.stats().queues) {
+            if (queue.queue != oldest.queue) continue;
+            for (const auto& kind : queue.kinds) {
+                if (!kind.oldest_due || finishes_jobs(queue.queue, kind.kind)) continue;
+                for (const auto& first : some_jobs(
+                         {.state = JobState::due, .queue = queue.queue, .kind = kind.kind}, 1)) {
+                    if (first.id != oldest.id)
+                        jobs.push_back(
+                            {first.id.value(), queue.queue, false, kind.oldest_due, kind.kind});
+                }
+            }
+        }
+    }
+
+    // SQLite compares times as text, so a job in another format can look scheduled long after its time.
+    void add_overdue_text_times(std::vector<OldestJob>& jobs) const {
+        if (exam_.database().kind() != db::Kind::sqlite) return;
+        for (const auto& job : some_jobs({.state = JobState::scheduled}, 1'000)) {
+            if (job.due_at < now() - max_age_)
+                return jobs.push_back({job.id.value(), job.queue, false, job.due_at});
+        }
+    }
+
+    [[nodiscard]] std::vector<std::pair<OldestJob, Reason>> find_suspects() {
+        const OldestJobs oldest(*tables_);
+        if (!oldest.complete)
+            exam_.add(
+                {"progress_unknown",
+                 Severity::warning,
+                 "the search for due jobs took too long, so a queue may be stalled unnoticed",
+                 {},
+                 "add the claim index if it is missing, and see \"rowq stats --exact\""});
+        slow_rates_ = queues_with_slow_rates();
+        std::vector<OldestJob> jobs;
+        for (const auto& [queue, job] : oldest.by_queue) {
+            if (is_dead_letter(queue)) continue;
+            if (is_old(job) || slow_rates_.contains(queue)) jobs.push_back(job);
+            if (is_old(job)) add_idle_kinds(job, jobs);
+        }
+        add_overdue_text_times(jobs);
+        std::ranges::sort(jobs, {}, &OldestJob::due_since);
+        const auto is_idle = [&](const OldestJob& job) {
+            return !finishes_jobs(job.queue, job.kind);
+        };
+        const auto idle = static_cast<std::size_t>(
+            std::stable_partition(jobs.begin(), jobs.end(), is_idle) - jobs.begin());
+        std::size_t next = 0;
+        std::vector<std::pair<OldestJob, Reason>> suspects;
+        const auto deadline = std::chrono::steady_clock::now() + max_explain_time;
+        for (; next < jobs.size() && std::ssize(suspects) < sql::threshold::findings; ++next) {
+            if (std::chrono::steady_clock::now() > deadline) {
+                exam_.add(
+                    {"progress_unknown", Severity::warning,
+                     "more queues have old jobs than can be explained quickly, so one may be stalled unnoticed",
+                     about_queue(jobs[next].queue, {}),
+                     "see \"rowq stats\", or raise --max-due-age"});
+                break;
+            }
+            if (auto cause = cause_of_stall(jobs[next])) suspects.emplace_back(jobs[next], *cause);
+        }
+        for (; next < idle; ++next) unexplained_.push_back(jobs[next]);
+        return suspects;
+    }
+
+    void report_unexplained() {
+        std::vector<std::string> others;
+        for (const auto& job : unexplained_) {
+            if (!finishes_jobs(job.queue, job.kind)) others.push_back(job.queue);
+        }
+        if (others.empty()) return;
+        constexpr std::size_t max_bytes = 500;
+        exam_.add(
+            {"queue_stalled",
+             Severity::warning,
+             fmt::format("{} more queues have old due jobs and finish none", others.size()),
+             {{"queues", shortened(fmt::format("{}", fmt::join(others, ", ")), max_bytes)}},
+             "see \"rowq ls --state due\" and \"rowq explain\""});
+    }
+
+    // False for the waits that end by themselves as long as the queue finishes jobs.
+    [[nodiscard]] bool is_obstacle(const Reason& reason, const OldestJob& job) const {
+        if (reason.code == "rate_limited")
+            return slow_rates_.contains(job.queue) &&
+                   time_in(reason, "until") > job.due_since.value_or(now()) + max_age_;
+        if (!is_old(job)) return false;
+        if (reason.blocking_job && reason.code != "workers_busy")
+            return !is_under_way(*reason.blocking_job, reason);
+        return !has_code(
+            reason, {"workers_busy", "jobs_ahead", "concurrency_limited", "worker_filter",
+                     "row_security", "deferred", "ready", "unknown"});
+    }
+
+    [[nodiscard]] bool is_under_way(const Id& blocker, const Reason& reason) const {
+        if (const auto found = live().running.find(blocker); found != live().running.end()) {
+            const auto& running = found->second.job;
+            return running.started_at > horizon(QueuePulse(live(), running.queue));
+        }
+        const auto job = find_job_summary(*tables_, blocker);
+        return !job || reason.code == "deferred" ||
+               (is_queued(job->state) && job->due_at <= now() + max_age_) ||
+               job->state == JobState::running || job->state == JobState::done;
+    }
+
+    [[nodiscard]] bool is_behind_waiting_job(const Reason& reason) const {
+        const auto job =
+            reason.blocking_job ? find_job_summary(*tables_, *reason.blocking_job) : std::nullopt;
+        return job && job->state == JobState::waiting;
+    }
+
+    // Whether the job has a place in a line that moves. One that workers pass over has none.
+    [[nodiscard]] bool waits_its_turn(
+        const OldestJob& job, const std::vector<Reason>& reasons) const {
+        if (!is_old(job) || job.deferred) return true;
+        const bool is_in_line = std::ranges::any_of(reasons, [](const Reason& one) {
+            return one.blocking_job ||
+                   has_code(
+                       one, {"workers_busy", "jobs_ahead", "concurrency_limited", "rate_limited"});
+        });
+        // Without due times, only the age of the running jobs shows how long it has been stuck.
+        const QueuePulse pulse(live(), job.queue);
+        const bool may_be_new = !job.due_since && pulse.longest_running &&
+                                pulse.longest_running->job.started_at > horizon(pulse);
+        return is_in_line && (may_be_new || finishes_jobs(job.queue, job.kind));
+    }
+
+    // Empty if the job has moved on, or waits its turn.
+    [[nodiscard]] std::optional<Reason> cause_of_stall(OldestJob job) {
+        const auto found = explain(exam_.source(), job.id);
+        const auto& reasons = found.reasons;
+        const Reason& first = reasons.front();
+        if (first.code == "invalid_time") return first;
+        if (!found.job || sql::base_state(found.job->state) != JobState::due ||
+            has_code(first, {"dead", "cancelled", "expired", "batch_wait"}) ||
+            (first.code == "running" && !live().available))
+            return std::nullopt;
+        job.kind = found.job->kind;
+        const auto obstacle = std::ranges::find_if(
+            reasons, [&](const Reason& reason) { return is_obstacle(reason, job); });
+        if (obstacle != reasons.end()) return *obstacle;
+        if (is_behind_waiting_job(first)) { // check_waits() tells whether that can end
+            add(
+                {"behind_waiting_job", Severity::info,
+                 "due jobs are held up by a waiting job before them", evidence_of(job, first),
+                 first.fix});
+            return std::nullopt;
+        }
+        if (!waits_its_turn(job, reasons)) return first;
+        if (is_old(job) && job.due_since && !job.deferred)
+            add(
+                {"backlog", Severity::info,
+                 "a queue finishes jobs, but its oldest one has waited long",
+                 evidence_of(job, first), first.fix});
+        return std::nullopt;
+    }
+
+    // A locked_at column usually belongs to another framework, whose workers send no heartbeats.
+    [[nodiscard]] std::optional<Evidence> unreported_lease() const {
+        const auto* lease = tables_->target().table.find(Role::locked_until);
+        if (lease == nullptr || lease->is_lease_start || !live().available) return std::nullopt;
+        for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
+            if (live().running.contains(job.id.value())) continue;
+            const auto reason = explain(exam_.source(), job.id.value()).reasons.front();
+            const auto until = time_in(reason, "leased_until").value_or(now());
+            if (until <= now() + max_age_) break;
+            return about_queue(
+                job.queue, {{"job", rowq::to_string(job.id.value())},
+                            {"leased until", format_timestamp(until) + "Z"}});
+        }
+        return std::nullopt;
+    }
+
+    // Such a job is hardly ever due, and each new process reports no failure.
+    void check_crash_loops() {
+        constexpr std::int64_t few_attempts = 3;
+        if (!live().available || !tables_->target().table.records_failures()) return;
+        for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
+            if (job.attempt <= few_attempts || job.last_error ||
+                QueuePulse(live(), job.queue).outcomes.failures > 0 ||
+                finishes_jobs(job.queue, job.kind))
+                continue;
+            add(
+                {"crash_loop", Severity::warning,
+                 "a job keeps starting without leaving an error, so it may be crashing its workers",
+                 about_queue(
+                     job.queue, {{"job", rowq::to_string(job.id.value())},
+                                 {"attempt", std::to_string(job.attempt.value_or(0))}}),
+                 "look for crashes and out-of-memory kills; cancel the job, or lower max_attempts"});
+        }
+    }
+
+    [[nodiscard]] Evidence evidence_of(const OldestJob& job, const Reason& cause) const {
+        auto evidence = about_queue(job.queue, {{"oldest job", rowq::to_string(job.id)}});
+        if (job.due_since)
+            evidence.emplace_back("due for", rounded_duration(now() - *job.due_since));
+        evidence.emplace_back("cause", cause.code);
+        evidence.emplace_back("explanation", cause.message);
+        evidence.insert(evidence.end(), cause.evidence.begin(), cause.evidence.end());
+        return evidence;
+    }
+
+    void report(const OldestJob& job, Reason cause) {
+        if (has_code(cause, {"ready", "jobs_ahead"})) {
+            cause.code = "unknown";
+            cause.fix = "check that the queue's workers are running, and read their logs";
+            if (!live().available)
+                cause.fix += "; \"rowq migrate\" lets them report their progress";
+        }
+        Finding finding{
+            "queue_stalled", Severity::warning,
+            fmt::format("due jobs make no progress: cause {}", cause.code), evidence_of(job, cause),
+            cause.fix};
+        if (cause.code == "no_worker") {
+            finding.code = cause.code;
+            finding.message = "a queue has due jobs but no live worker";
+        }
+        if (const auto running = QueuePulse(live(), job.queue).longest_running)
+            std::ranges::move(about_running(*running), std::back_inserter(finding.evidence));
+        exam_.add(std::move(finding));
+    }
+
+    [[nodiscard]] Evidence about_running(const LiveState::Running& running) const {
+        return {
+            {"running job", rowq::to_string(running.job.id)},
+            {"running on", running.worker},
+            {"running for", rounded_duration(now() - running.job.started_at)}};
+    }
+
+    // A failed job is not due, so the search above misses it. A few failures in a row are chance, or
+    // the retries of a few bad jobs, as long as others have succeeded recently.
+    void check_failures(const std::string& queue, const QueuePulse& pulse) {
+        constexpr std::size_t a_few = 3, many = 20;
+        constexpr std::chrono::minutes dead_job_age{15};
+        const auto& outcomes = pulse.outcomes;
+        const bool worked_recently = outcomes.succeeded_at > horizon(pulse);
+        if (!outcomes.failed_job || outcomes.succeeded_at > outcomes.failed_at ||
+            (worked_recently ? outcomes.failures < many || !pulse.all_failing
+                             : outcomes.failures < a_few))
+            return;
+        const auto job = find_job_summary(*tables_, *outcomes.failed_job);
+        if (!job || (is_finished(job->state) && job->state != JobState::dead) ||
+            (job->state != JobState::retrying && now() - outcomes.failed_at > dead_job_age))
+            return;
+        auto evidence = about_queue(
+            queue, {{"failures in a row", std::to_string(outcomes.failures)},
+                    {"latest job", rowq::to_string(*outcomes.failed_job)}});
+        if (job->last_error) evidence.emplace_back("error", error_summary(*job->last_error));
+        add(
+            {"jobs_failing", Severity::warning, "every recent attempt in a queue has failed",
+             evidence,
+             "fix the handler or what it depends on; see \"rowq errors\" and the workers' logs"});
+    }
+
+    // The successes of a queue's other kinds hide these failures from check_failures(). The short
+    // period finds a busy kind soon after it has broken, and the long one finds a rare kind.
+    void check_failing_kinds() try {
+        constexpr std::int64_t many = 20;
+        if (!live().available || !tables_->target().table.has(Role::kind)) return;
+        auto shared = require_shared_state(exam_.database(), tables_->target().table, "");
+        std::map<std::pair<std::string, std::string>, std::int64_t> failing;
+        for (const int minutes : {2, 15}) {
+            for (const auto& one : shared.run_stats(now() - std::chrono::minutes(minutes))) {
+                if (!one.kind.empty() && one.failed == one.runs && one.runs >= many)
+                    failing[{one.queue, one.kind}] = one.runs;
+            }
+        }
+        for (const auto& [name, failures] : failing)
+            add(
+                {"jobs_failing", Severity::warning,
+                 "every recent attempt at one kind of job has failed",
+                 about_queue(
+                     name.first, {{"kind", name.second}, {"failures", std::to_string(failures)}}),
+                 "fix its handler or what that depends on; see \"rowq errors\""});
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
+    }
+
+    // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.
+    void check_run_time(const QueuePulse& pulse) {
+        constexpr int warning_factor = 60;
+        const auto& running = pulse.longest_running;
+        if (!running || running->job.stuck || running->job.started_at > horizon(pulse)) return;
+        const bool is_ancient = (now() - running->job.started_at) / warning_factor > max_age_;
+        add(
+            {"long_running_job", is_ancient ? Severity::warning : Severity::info,
+             "no job that has succeeded took nearly as long as this one, so its handler may hang",
+             about_queue(running->job.queue, about_running(*running)),
+             "if it hangs, cancel the job or restart its process, and set a timeout"});
+    }
+
+    Examination& exam_;
+    const std::chrono::milliseconds max_age_ = exam_.options().max_due_age;
+    std::unique_ptr<JobTables> tables_;
+    std::set<std::string> slow_rates_;
+    std::vector<OldestJob> unexplained_;  // of idle queues beyond the limit on findings
+    std::map<std::string, int> reported_; // by code
+};
+
+} // namespace
+
+void check_progress(Examination& exam) {
+    exam.require_table();
+    try {
+        ProgressCheck(exam).run();
+    } catch (const Error& error) {
+        if (error.code() == ErrorCode::closed) throw;
+        exam.add(
+            {"progress_unknown",
+             Severity::warning,
+             "the search for due jobs failed, so a queue may be stalled unnoticed",
+             {{"error", reason_of(error)}},
+             "remove the cause of the error, or try again"});
+    }
+}
+
+} // namespace rowq::detail::admin

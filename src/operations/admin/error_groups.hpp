@@ -1,0 +1,20 @@
+// Groups and selects jobs by the fingerprints of their errors. SQL cannot compute a fingerprint, so
+// these functions read the errors.
+#pragma once
+
+#include "operations/admin/job_tables.hpp"
+
+#include <set>
+
+namespace rowq::detail::admin {
+
+// Implements Admin::error_groups().
+[[nodiscard]] std::vector<ErrorGroup> error_groups(
+    const JobTables& tables, const JobFilter& filter);
+
+// Returns those of `ids` that have the fingerprint. Reads in `transaction` unless that is null.
+[[nodiscard]] std::set<Id> ids_with_fingerprint(
+    const JobTables& tables, const sql::JobView& view, std::span<const Id> ids,
+    std::string_view fingerprint, db::Transaction* transaction = nullptr);
+
+} // namespace rowq::detail::admin

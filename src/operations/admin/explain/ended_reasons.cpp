@@ -1,0 +1,194 @@
+// A job that is missing, has ended, or is no job by its columns.
+#include "operations/admin/explain/situation.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+// Without AdminOptions::dead_letter, the heartbeats or the job's history can reveal a dead-letter
+// queue. If a worker consumes that queue, its jobs are explained like any others.
+bool is_in_dead_letter(const Situation& at) {
+    const auto& queue = at.job().queue;
+    if (sql::base_state(at.job().state) == JobState::dead)
+        return at.facts.in_dead_letter_table || (!queue.empty() && queue == at.facts.dead_letter);
+    const bool waits = is_queued(at.job().state);
+    if (!waits || queue.empty() || !at.subscribers.empty()) return false;
+    for (const auto& worker : at.facts.live.workers) {
+        if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) > 0)
+            return true;
+    }
+    if (at.job().errors.empty()) return false;
+    const auto& left = at.job().errors.back().queue;
+    return !left.empty() && left != queue && at.job().attempt > 1; // a redrive resets the attempt
+}
+
+void add_missing(const Situation& at, Reasons& reasons) {
+    Reason reason{
+        "missing",
+        fmt::format(
+            "{} has no job with this id. If one was pushed, {}, or its push has not been committed.",
+            at.facts.table,
+            at.facts.keeps_done_jobs ? "it was deleted or purged"
+                                     : "it has finished and left the table, was deleted")};
+    if (!at.facts.row_security.empty()) {
+        reason.message = fmt::format(
+            "This user sees no job with this id in {}, but {}.", at.facts.table,
+            at.facts.row_security);
+        reason.fix = "Ask again as the table's owner.";
+    }
+    for (const auto& worker : at.facts.live.workers) {
+        for (const auto& one : worker.subscriptions) {
+            const bool moves_to_table = one.queue.empty() && !one.all_queues;
+            if (!moves_to_table || one.dead_letter.empty() || !at.facts.dead_letter.empty())
+                continue;
+            reason.fix = fmt::format(
+                "Look in the dead-letter table with {}.",
+                at.command(
+                    fmt::format("explain --dead-letter {}", shell_word(one.dead_letter)),
+                    at.facts.id));
+        }
+    }
+    reasons.push_back(std::move(reason));
+}
+
+void add_kept_result(const Situation& at, Reasons& reasons, const JobResult& result) {
+    using enum ResultState;
+    const std::string state(to_string(result.state));
+    reasons.push_back(
+        {result.state == dropped   ? "done"
+         : result.state == deleted ? "missing"
+                                   : state,
+         fmt::format(
+             "The job has ended{}, and its result is kept: {}.",
+             at.facts.job ? "" : " and left the table", state),
+         fmt::format("Read it with {}.", at.command("result", at.facts.id)),
+         known_facts({{"result", state}, {"error", result.error}})});
+}
+
+std::optional<Reason> cancel_or_expiry(const Situation& at) {
+    const auto state = lifecycle::stored_state(
+        at.job().state, at.job().last_error.value_or(""), at.facts.has_dead_state);
+    if (state == lifecycle::State::cancelled)
+        return Reason{"cancelled", "An operator cancelled the job."};
+    if (state != lifecycle::State::expired) return std::nullopt;
+    return Reason{"expired", "The job has expired, because no worker started it by its deadline."};
+}
+
+void add_dead(const Situation& at, Reasons& reasons, bool moved) {
+    const auto& dead_letter = at.job().queue.empty() ? at.facts.dead_letter : at.job().queue;
+    const auto* last = at.job().errors.empty() ? nullptr : &at.job().errors.back();
+    std::string arguments = "redrive";
+    if (moved) arguments += " --dead-letter " + shell_word(dead_letter);
+    if (moved && !at.job().queue.empty() && (last == nullptr || last->queue.empty()))
+        arguments += " --to QUEUE";
+    const auto redrive = at.command(arguments, at.facts.id);
+    if (auto reason = cancel_or_expiry(at)) {
+        reason->fix = "To run it after all: " + redrive + ".";
+        return reasons.push_back(std::move(*reason));
+    }
+    std::string attempt;
+    if (last != nullptr && last->attempt)
+        attempt = std::to_string(*last->attempt);
+    else if (sql::base_state(at.job().state) == JobState::dead && at.job().attempt)
+        attempt = std::to_string(*at.job().attempt);
+    constexpr std::size_t max_error_bytes = 400;
+    reasons.push_back(
+        {"dead",
+         fmt::format(
+             "The job is dead{}{}", moved ? ", in the dead letter " + dead_letter : "",
+             at.job().last_error
+                 ? ": " + shortened(error_summary(*at.job().last_error), max_error_bytes)
+                 : "; no error was recorded."),
+         "Fix the cause, then run " + redrive + ".",
+         known_facts(
+             {{"error", at.job().last_error.value_or("")},
+              {"attempt", attempt},
+              {"failed_at", last != nullptr ? last->time : ""},
+              {"worker", last != nullptr ? last->worker : ""}})});
+}
+
+} // namespace
+
+bool add_absent(const Situation& at, Reasons& reasons) {
+    if (at.facts.job) return false;
+    if (at.facts.unreadable) {
+        add_table_locks(at, reasons);
+    } else if (at.facts.has_invalid_id) {
+        reasons.push_back(
+            {"undecodable", "The row's id is stored as a value that rowq cannot use as an id.",
+             "Give the row an id of the column's type, or delete it with SQL."});
+    } else if (!at.facts.columns.passes_filter) {
+        reasons.push_back(
+            {"excluded_by_filter",
+             "The row does not meet the `where` of the table's description.",
+             "If the row is a job, correct the row or the condition.",
+             {{"where", at.facts.table_filter}}});
+    } else if (at.facts.result) {
+        add_kept_result(at, reasons, *at.facts.result);
+    } else {
+        add_missing(at, reasons);
+    }
+    return true;
+}
+
+bool add_finished(const Situation& at, Reasons& reasons) {
+    if (at.facts.result) {
+        add_kept_result(at, reasons, *at.facts.result);
+        return true;
+    }
+    if (at.job().state == JobState::done) {
+        reasons.push_back(cancel_or_expiry(at).value_or(Reason{
+            "done", "The job has finished.", "",
+            known_facts({{"worker", at.job().worker.value_or("")}})}));
+        return true;
+    }
+    const bool moved = is_in_dead_letter(at);
+    if (sql::base_state(at.job().state) != JobState::dead && !moved) return false;
+    add_failed_parents(at, reasons);
+    if (reasons.empty()) add_dead(at, reasons, moved);
+    add_rejections(at, reasons);
+    add_recorded_decode_error(at, reasons);
+    return true;
+}
+
+bool add_excluded(const Situation& at, Reasons& reasons) {
+    const auto& status = at.facts.columns.status;
+    const std::size_t before = reasons.size();
+    if (at.job().state == JobState::other)
+        reasons.push_back(
+            {"excluded_by_status",
+             fmt::format("Workers ignore the row, because its status is {}.", status),
+             "Set the status to the pending value, or name this one in the table's description.",
+             {{"status", status}}});
+    if (at.job().state == JobState::running && !status.empty() &&
+        at.heartbeat_of(at.facts.id) == nullptr)
+        reasons.push_back(
+            {"excluded_by_status",
+             fmt::format("The status is {}, and the row has no lease that could expire.", status),
+             "Unless another program is running the job, set the status to the pending value.",
+             {{"status", status}}});
+    if (at.facts.columns.queue_is_null)
+        reasons.push_back(
+            {"no_queue", "The row's queue is NULL, so no subscription reads it.",
+             "Set the row's queue, or give the table's description a `null_queue`."});
+    return reasons.size() > before;
+}
+
+void add_recorded_decode_error(const Situation& at, Reasons& reasons) {
+    if (at.job().errors.empty() || !at.job().errors.back().undecodable) return;
+    reasons.push_back(
+        {"undecodable",
+         "Its last error shows that the job's data does not fit the type that its handler expects.",
+         fmt::format(
+             "Inspect it with {}, and correct the data or the handler.",
+             at.command("show", at.facts.id)),
+         {{"error", at.job().last_error.value_or("")}}});
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,342 @@
+// A listing is a sequence of steps, each of which walks an index or a list of ids. A page first
+// collects the keys of its jobs, and then reads the jobs by id.
+#include "operations/admin/job_list.hpp"
+
+#include "foundation/base/json_object.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "operations/admin/error_groups.hpp"
+#include "operations/admin/scan_walker.hpp"
+#include "storage/query/bind.hpp"
+#include "storage/sql/reports/job_queries.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+// Other programs may have written anything to the column, so this skips what it cannot read.
+std::vector<RecordedFailure> read_failure_history(const Value& column) {
+    std::vector<RecordedFailure> failures;
+    const auto history = parse_json(as_text(column).value_or("[]"));
+    if (!history || !history->is_array()) return failures;
+    for (const auto& entry : *history) {
+        if (!entry.contains("message")) continue;
+        const auto text = [&](const char* key) {
+            return entry.contains(key) && entry[key].is_string() ? entry[key].get<std::string>()
+                                                                 : "";
+        };
+        failures.push_back(
+            {std::nullopt, text("time"), text("worker"), text("message"), text("queue"),
+             text("code") == "undecodable"});
+        if (entry.contains("attempt")) failures.back().attempt = json_integer(entry["attempt"]);
+    }
+    return failures;
+}
+
+// The attempt column points to the next run once a claim or settlement has counted this one.
+std::optional<std::int64_t> shown_attempt(
+    const sql::JobView& view, const JobInfo& job, const Value& column) {
+    const TableSpec& table = view.t.table;
+    const bool dead = sql::base_state(job.state) == JobState::dead;
+    const bool moved = dead && view.has_dead_letters() && job.queue == view.dead_letter_queue;
+    const auto stored = as_integer(column);
+    if (dead && (moved || !stored) && !job.errors.empty()) return job.errors.back().attempt;
+    if (!stored || (dead && !moved)) return stored;
+    const bool started = job.state == JobState::running || job.state == JobState::done;
+    const bool counted = moved || (started && table.strategy() != ClaimStrategy::row_lock);
+    const auto used = std::clamp<std::int64_t>(*stored, 0, INT32_MAX) - table.first_attempt();
+    return std::max<std::int64_t>(1, counted ? used : used + 1);
+}
+
+JobInfo read_job_info(
+    const JobTables& tables, const sql::JobView& view, const sql::Statement& statement,
+    std::span<const Value> row) {
+    JobInfo job;
+    job.id = query::decode_id(statement, row[0]);
+    job.queue = as_text(row[1]).value_or("");
+    job.state = read_job_state(row[2]).value_or(JobState::other);
+    if (!is_finished(job.state) && !is_wait_mark_value(view.t.table, row[4]))
+        job.due_at = view.t.table.time(Role::due_at).decode(row[4]);
+    job.payload = as_text(row[5]);
+    job.errors = read_failure_history(row[7]);
+    if (auto error = as_text(row[6]); error && !error->empty())
+        job.last_error = std::move(error);
+    else if (!job.errors.empty())
+        job.last_error = job.errors.back().message;
+    job.attempt = shown_attempt(view, job, row[3]);
+    job.worker = as_text(row[8]);
+    job.kind = as_text(row[9]).value_or("");
+    if (job.id && job.state == JobState::running) {
+        const auto& running = tables.live().running;
+        if (const auto found = running.find(*job.id); found != running.end())
+            job.worker = found->second.worker;
+    }
+    return job;
+}
+
+struct ListStep {
+    const sql::JobView* view = nullptr;
+    std::optional<sql::JobScan> scan = {};
+    std::vector<Id> ids = {};           // sorted; those to list or, with a scan, to leave out
+    std::optional<JobState> state = {}; // of the jobs that the scan lists
+};
+
+std::vector<ListStep> list_steps(const JobTables& tables, const JobFilter& filter) {
+    std::vector<ListStep> steps;
+    for (const auto& view : tables.views()) {
+        if (!filter.ids.empty()) {
+            steps.push_back({&view, {}, filter.ids});
+            continue;
+        }
+        std::vector<Id> reported;
+        if (filter.state == JobState::running) {
+            for (const auto& job : view.running) reported.push_back(job.id);
+            std::ranges::sort(reported);
+            steps.push_back({&view, {}, reported});
+            if (!view.t.has(Role::locked_until) && !view.t.table.has(Status::running)) continue;
+        }
+        // Taking an error group's states one by one avoids reading the backlog.
+        std::vector states{filter.state};
+        if (filter.fingerprint && !filter.state) states = {JobState::dead, JobState::retrying};
+        for (const auto state : states) {
+            for (auto& scan : sql::choose_scans(view, state, filter.queue))
+                steps.push_back({&view, std::move(scan), reported, state});
+        }
+    }
+    return steps;
+}
+
+class PageReader {
+public:
+    PageReader(const JobTables& tables, const JobQuery& query, JobFilter filter)
+        : tables_(tables),
+          query_(query),
+          filter_(std::move(filter)),
+          steps_(list_steps(tables, filter_)) {}
+
+    JobPage read() {
+        PageCursor position = start();
+        while (position.step < steps_.size() && wanted() > 0 && !exhausted()) {
+            const bool finished = steps_[position.step].scan ? walk(position) : look_up(position);
+            if (finished) position = {position.step + 1};
+        }
+        if (wanted() <= 0) {
+            found_.resize(query_.limit);
+            position = found_.back().position;
+        }
+        JobPage page{.now = tables_.target().now};
+        for (std::size_t step = 0; step < steps_.size(); ++step) add_jobs(step, page.jobs);
+        if (position.step < steps_.size()) page.next_cursor = encode_cursor(position, listing());
+        return page;
+    }
+
+private:
+    using SteadyClock = std::chrono::steady_clock;
+    static constexpr std::int64_t max_rows = 20'000;
+    static constexpr std::chrono::milliseconds max_time{100};
+    // A small table is listed completely even if the database is slow.
+    static constexpr std::int64_t min_rows = 1'000;
+    static constexpr int min_queries = 30;
+
+    struct Found {
+        PageCursor position; // its key ends with the id
+        std::optional<Id> id;
+        JobState state = JobState::other;
+    };
+
+    // One more than fit the page, to tell whether there is a next page.
+    [[nodiscard]] std::int64_t wanted() const {
+        return static_cast<std::int64_t>(query_.limit) + 1 - std::ssize(found_);
+    }
+
+    // Rows that match are not counted, so that a large page can be filled.
+    [[nodiscard]] bool exhausted() const {
+        const bool slow = SteadyClock::now() - started_ > max_time;
+        return passed_rows_ >= max_rows ||
+               (slow && (passed_rows_ >= min_rows || queries_ >= min_queries));
+    }
+
+    [[nodiscard]] std::string listing() const {
+        std::string text = filter_.state ? std::string(rowq::to_string(*filter_.state)) : "";
+        for (const auto& step : steps_) {
+            text += step.scan ? fmt::format(
+                                    "/{}:{}", sql::joined(step.scan->order, ","),
+                                    step.scan->queue.value_or(""))
+                              : "/ids";
+        }
+        return text;
+    }
+
+    [[nodiscard]] PageCursor start() const {
+        if (query_.cursor.empty()) return {};
+        if (auto cursor = decode_cursor(query_.cursor, listing());
+            cursor && cursor->step < steps_.size()) {
+            const auto& scan = steps_[cursor->step].scan;
+            if (cursor->key.size() <= (scan ? scan->key.size() : 1)) return std::move(*cursor);
+        }
+        throw tables_.invalid(
+            "the cursor is malformed, or was made for another filter or before the indexes changed: "
+            "start again without it");
+    }
+
+    void keep_error_group(const sql::JobView& view, auto& jobs, const auto& id_of) const {
+        if (!filter_.fingerprint) return;
+        std::vector<Id> ids;
+        for (const auto& job : jobs) {
+            if (auto id = id_of(job)) ids.push_back(std::move(*id));
+        }
+        const auto members = ids_with_fingerprint(tables_, view, ids, *filter_.fingerprint);
+        std::erase_if(jobs, [&](const auto& job) {
+            const auto id = id_of(job);
+            return !id || !members.contains(*id);
+        });
+    }
+
+    // These advance `position` and return whether its step is finished.
+    bool walk(PageCursor& position) {
+        const ListStep& step = steps_[position.step];
+        JobFilter filter = filter_;
+        filter.state = step.state;
+        ScanWalker walker(
+            tables_, *step.view, step.scan.value(), sql::matches_filter(*step.view, filter),
+            step.state, position);
+        while (!walker.finished() && wanted() > 0 && !exhausted()) {
+            const auto before = walker.rows_read();
+            auto matches = walker.next(wanted());
+            keep_error_group(*step.view, matches, [](const auto& match) { return match.id; });
+            passed_rows_ += walker.rows_read() - before - std::ssize(matches);
+            ++queries_;
+            for (auto& [key, id, state] : matches) {
+                if (id && std::ranges::binary_search(step.ids, *id)) continue;
+                found_.push_back({{position.step, std::move(key)}, std::move(id), state});
+            }
+        }
+        position = walker.position();
+        return walker.finished();
+    }
+
+    bool look_up(PageCursor& position) {
+        const ListStep& step = steps_[position.step];
+        auto first = step.ids.begin();
+        if (const auto after = position.key.empty() ? std::nullopt : as_id(position.key.front()))
+            first = std::ranges::upper_bound(step.ids, *after);
+        if (first == step.ids.end()) return true;
+        const auto last = first + std::min<std::ptrdiff_t>(step.ids.end() - first, min_rows);
+        JobFilter some = filter_;
+        some.ids.assign(first, last);
+        const auto after = [&](const Id& id) {
+            return PageCursor{
+                position.step, {std::visit([](const auto& key) { return Value(key); }, id)}};
+        };
+        auto jobs = read_job_infos(tables_, *step.view, some, 0);
+        keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
+        for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});
+        passed_rows_ += std::ssize(some.ids) - std::ssize(jobs);
+        position = after(some.ids.back());
+        return last == step.ids.end();
+    }
+
+    // Leaves out the jobs that no longer match.
+    void add_jobs(std::size_t step, std::vector<JobInfo>& jobs) const {
+        JobFilter filter = filter_;
+        filter.ids.clear();
+        for (const auto& each : found_) {
+            if (each.position.step == step && each.id) filter.ids.push_back(*each.id);
+        }
+        std::multimap<Id, JobInfo> infos;
+        if (!filter.ids.empty())
+            infos = read_job_infos(tables_, *steps_[step].view, filter, query_.payload_bytes);
+        for (const auto& each : found_) {
+            if (each.position.step != step) continue;
+            if (!each.id)
+                jobs.push_back({.state = each.state});
+            else if (auto info = infos.extract(*each.id))
+                jobs.push_back(std::move(info.mapped()));
+        }
+    }
+
+    const JobTables& tables_;
+    const JobQuery& query_;
+    const JobFilter filter_;
+    const std::vector<ListStep> steps_;
+    const SteadyClock::time_point started_ = SteadyClock::now();
+    std::vector<Found> found_;
+    std::int64_t passed_rows_ = 0; // read, but not a match
+    int queries_ = 0;
+};
+
+} // namespace
+
+bool truncate_value(std::optional<std::string>& value, std::size_t bytes) {
+    if (!value || value->size() <= bytes) return false;
+    std::string& text = *value;
+    const auto continues = [&](std::size_t at) {
+        return (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
+    };
+    std::size_t size = bytes;
+    while (size > 0 && bytes - size < 3 && continues(size)) --size;
+    text.resize(is_utf8(std::string_view(text).substr(0, size)) ? size : bytes);
+    return true;
+}
+
+std::multimap<Id, JobInfo> read_job_infos(
+    const JobTables& tables, const sql::JobView& view, const JobFilter& filter,
+    std::size_t payload_bytes) {
+    constexpr std::size_t max_bytes = INT32_MAX - 1; // what SUBSTR() accepts
+    const std::size_t bytes = std::min(payload_bytes, max_bytes);
+    const auto statement = sql::select_jobs(view, filter, bytes == 0 ? 0 : bytes + 1, false);
+    const auto result = tables.read(statement);
+    std::multimap<Id, JobInfo> jobs;
+    for (std::size_t i = 0; i < result.rows(); ++i) {
+        auto job = read_job_info(tables, view, statement, result.row(i));
+        job.payload_truncated = truncate_value(job.payload, bytes);
+        if (auto id = job.id) jobs.emplace(std::move(*id), std::move(job));
+    }
+    return jobs;
+}
+
+std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
+    const auto filter = tables.checked({.ids = {id}});
+    if (!filter) return std::nullopt;
+    for (const auto& view : tables.views()) {
+        const auto statement =
+            sql::select_jobs(tables.narrowed_to(filter->ids.front(), view), *filter, 0, true);
+        auto result = tables.read(statement);
+        if (result.rows() == 0) continue;
+        JobDetails details{read_job_info(tables, view, statement, result.row(0)), {}};
+        std::size_t position = result.columns - view.t.catalog.columns.size();
+        for (const auto& column : view.t.catalog.columns) {
+            Value value = std::move(result.at(0, position++));
+            if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
+            if (&column == view.t.find(Role::due_at) && is_wait_mark_value(view.t.table, value))
+                details.wait_mark_column = column.name;
+            if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
+            if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
+                value = rowq::to_string(*details.job.id);
+            details.columns.emplace_back(column.name, std::move(value));
+        }
+        details.problems = tables.live().problems_of(details.job);
+        if (is_finished(details.job.state)) return details;
+        const auto running = tables.live().running.find(details.job.id.value_or(id));
+        if (details.job.state == JobState::running && running != tables.live().running.end())
+            details.progress = running->second.job.progress;
+        if (auto reason = read_only_reason(tables); !reason.empty())
+            details.problems.push_back({"read_only", std::move(reason)});
+        return details;
+    }
+    return std::nullopt;
+}
+
+JobPage list_jobs(const JobTables& tables, const JobQuery& query) {
+    if (query.limit < 1 || query.limit > 10'000)
+        throw tables.invalid("the limit of a page must be from 1 to 10000");
+    auto filter = tables.checked(query.filter);
+    if (!filter) return {.now = tables.target().now};
+    return PageReader(tables, query, std::move(*filter)).read();
+}
+
+} // namespace rowq::detail::admin

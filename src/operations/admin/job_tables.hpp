@@ -1,0 +1,91 @@
+// The tables that hold an Admin's jobs, and what the workers report about them, for one call.
+#pragma once
+
+#include "engine/control/shared_state.hpp"
+#include "operations/admin/source.hpp"
+#include "storage/sql/states/job_view.hpp"
+
+#include <map>
+#include <span>
+#include <vector>
+
+namespace rowq::detail::admin {
+
+// What the control tables say about a table's workers and pauses at one moment.
+struct LiveState {
+    // False if the control tables are missing, outdated or unreadable. The rest is then empty.
+    bool available = false;
+    std::vector<WorkerInfo> workers;
+    std::vector<Pause> pauses;
+    std::vector<Id> cancel_requests; // jobs that are to be cancelled or deleted once they are free
+
+    struct Running {
+        RunningJob job;
+        std::string worker; // "host:pid"
+    };
+    // The running jobs of all `workers`. A job appears about 1 s after it starts. It disappears
+    // about 1 s after it ends, or 5 s after its process has died.
+    std::map<Id, Running> running;
+
+    // The pause that applies to a queue, or null.
+    [[nodiscard]] const Pause* pause_of(std::string_view queue) const noexcept;
+    // What workers report about the job and, unless it has started, about its queue. One per code.
+    [[nodiscard]] std::vector<WorkerProblem> problems_of(const JobInfo& job) const;
+};
+
+[[nodiscard]] LiveState read_live_state(const Target& target);
+
+// Like LiveState::pauses, but does not need the job table.
+[[nodiscard]] std::vector<Pause> read_pauses(db::Database& database, const TableSpec& table);
+
+// Throws `schema` with a hint if the control tables cannot be used; see SharedState::require().
+[[nodiscard]] control::SharedState require_shared_state(
+    db::Database& database, const TableSpec& table, std::string_view feature);
+
+class JobTables {
+public:
+    // Reads the heartbeats. Throws `schema` if the dead-letter table does not exist.
+    explicit JobTables(Target target);
+    JobTables(const JobTables&) = delete;
+    JobTables& operator=(const JobTables&) = delete;
+
+    [[nodiscard]] const Target& target() const noexcept { return target_; }
+    [[nodiscard]] const LiveState& live() const noexcept { return live_; }
+    // The job table and, if there is one, the dead-letter table.
+    [[nodiscard]] const std::vector<sql::JobView>& views() const noexcept { return views_; }
+
+    // Returns the filter with its ids canonical, sorted and distinct. Empty if it names only ids
+    // that no job can have. Throws `invalid_config` if the table cannot be filtered like that.
+    [[nodiscard]] std::optional<JobFilter> checked(JobFilter filter) const;
+    // Makes queries for this job read only its shard, so that they need no other Citus node.
+    [[nodiscard]] sql::JobView narrowed_to(const Id& job, sql::JobView view) const;
+
+    // These run queries at the target's time, in one round trip.
+    [[nodiscard]] db::Result read(const sql::Statement& statement) const;
+    [[nodiscard]] db::Results read_all(std::span<const sql::Statement> statements) const;
+
+    // An `invalid_config` error that names the table.
+    [[nodiscard]] Error invalid(std::string_view text) const;
+
+private:
+    Target target_;
+    LiveState live_;
+    TableSpec dead_letter_table_;
+    sql::Catalog dead_letter_catalog_;
+    std::vector<sql::JobView> views_; // refer to the members above
+};
+
+// See TableInfo::read_only_reason. A worker cannot report this itself.
+[[nodiscard]] std::string read_only_reason(const JobTables& tables);
+// Describes the policies that may hide rows from the Admin itself. Empty if there are none.
+[[nodiscard]] std::string own_row_security(const Target& target);
+
+[[nodiscard]] TableInfo table_info(const JobTables& tables);
+
+// Whether a value of the due_at column is a wait mark.
+[[nodiscard]] bool is_wait_mark_value(const TableSpec& table, const Value& due_at);
+
+// Decodes a value of sql::job_state(). Empty for NULL.
+[[nodiscard]] std::optional<JobState> read_job_state(const Value& value);
+
+} // namespace rowq::detail::admin

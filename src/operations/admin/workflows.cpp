@@ -1,0 +1,369 @@
+#include "operations/admin/workflows.hpp"
+
+#include "features/workflow/effects.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "operations/admin/doctor/examination.hpp"
+#include "operations/admin/job_list.hpp"
+#include "storage/sql/workflow/workflow_queries.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+WorkflowNode::Type type_of_scope(std::string_view scope) {
+    using Type = WorkflowNode::Type;
+    if (scope.starts_with(sql::scope::job)) return Type::job;
+    if (scope.starts_with(sql::scope::group)) return Type::group;
+    return scope.starts_with(sql::scope::sleep) ? Type::sleep : Type::event;
+}
+
+// Fills in what follows from a node's promise and row.
+void derive_node_state(WorkflowReader::Node& node) {
+    using Type = WorkflowNode::Type;
+    auto& shown = node.shown;
+    const auto& promise = node.promise;
+    if (shown.type == Type::event || shown.type == Type::sleep) {
+        node.ended = promise.has_value();
+        shown.state = node.ended ? "sent" : "pending";
+        return;
+    }
+    node.ended = !promise || promise->state != ResultState::pending;
+    node.failed = !promise || (node.ended && promise->state != ResultState::done);
+    // The row of a dead letter looks due, and that of a dropped job done.
+    if (node.job && !(promise && node.ended))
+        shown.state = to_string(node.job->state);
+    else
+        shown.state = promise ? to_string(promise->state) : "missing";
+    shown.kind = shortened(
+        node.job  ? node.job->kind
+        : promise ? promise->kind
+                  : "",
+        workflow::max_name_bytes);
+}
+
+// Searches breadth first, along the edges and against them, so that the nearest nodes are kept.
+class GraphSearch {
+public:
+    explicit GraphSearch(WorkflowReader& reader) : reader_(reader) {}
+
+    WorkflowGraph around(const std::string& start) && {
+        scopes_ = {start};
+        for (std::size_t next = 0, loaded = 0; next < scopes_.size(); ++next) {
+            if (next == loaded) {
+                reader_.load(scopes_);
+                loaded = scopes_.size();
+            }
+            const std::string scope = scopes_[next]; // expand() appends
+            expand(scope, next == 0 ? 12 : 6);
+        }
+        return std::move(graph_);
+    }
+
+private:
+    using Relation = WorkflowGraph::Relation;
+    static constexpr std::size_t max_nodes = 50;
+
+    // Follows up to `width` edges in each direction. Jobs that share only an event are unrelated.
+    void expand(const std::string& scope, std::size_t width) {
+        const auto& node = reader_.node(scope);
+        const auto& shown = graph_.nodes.emplace_back(node.shown);
+        if (shown.type == WorkflowNode::Type::event) return;
+        if (node.promise && !node.promise->group.empty())
+            link(scope, sql::scope::of(sql::scope::group, node.promise->group), Relation::member);
+        if (shown.type == WorkflowNode::Type::job)
+            link_waits(sql::select_waits_of(sql_, shown.name, width + 1), width);
+        else
+            link_members(scope, width);
+        link_waits(sql::select_waits_for(sql_, scope, width + 1), width);
+    }
+
+    void link_waits(const sql::Statement& select, std::size_t width) {
+        auto waits = sql::WorkflowSql::read_waits(reader_.store().read(select));
+        keep_first(waits, width);
+        for (const auto& wait : waits) {
+            // The steps show sleeps, and how the earlier waits for events have ended.
+            const auto type = type_of_scope(wait.scope);
+            if (type == WorkflowNode::Type::sleep ||
+                (type == WorkflowNode::Type::event && wait.version <= 0))
+                continue;
+            link(
+                wait.scope, sql::scope::of(sql::scope::job, wait.job),
+                wait.relation == sql::Wait::Relation::awaits ? Relation::await : Relation::after);
+        }
+    }
+
+    void link_members(const std::string& group, std::size_t width) {
+        using enum ResultState;
+        constexpr std::array states{dead, dropped, pending, cancelled, expired, deleted, done};
+        auto members = sql::WorkflowSql::read_promises(reader_.store().read(
+            sql_.sample_members(sql::scope::subject(group), states, width + 1)));
+        keep_first(members, width);
+        std::ranges::sort(members, {}, &sql::Promise::ordinal);
+        for (const auto& member : members) link(member.scope, group, Relation::member);
+    }
+
+    void keep_first(auto& rows, std::size_t count) {
+        graph_.truncated |= rows.size() > count;
+        rows.resize(std::min(rows.size(), count));
+    }
+
+    void link(const std::string& from, const std::string& to, Relation relation) {
+        const WorkflowGraph::Edge edge{index_of(from), index_of(to), relation};
+        if (edge.from == max_nodes || edge.to == max_nodes)
+            graph_.truncated = true;
+        else if (linked_.emplace(edge.from, edge.to).second)
+            graph_.edges.push_back(edge);
+    }
+
+    // Returns max_nodes if there is no room for a new node.
+    std::size_t index_of(const std::string& scope) {
+        const auto index =
+            static_cast<std::size_t>(std::ranges::find(scopes_, scope) - scopes_.begin());
+        if (index == scopes_.size() && index < max_nodes) scopes_.push_back(scope);
+        return index;
+    }
+
+    WorkflowReader& reader_;
+    const sql::WorkflowSql& sql_ = reader_.store().statements();
+    workflow::Names scopes_; // in the order of the nodes
+    std::set<std::pair<std::size_t, std::size_t>> linked_;
+    WorkflowGraph graph_;
+};
+
+// Decodes a row of sql::select_steps().
+StepInfo read_step(const workflow::StepName& name, std::span<const Value> row, Timestamp now) {
+    using Type = workflow::StepName::Type;
+    using std::chrono::microseconds;
+    StepInfo step{
+        name.name,
+        name.type == Type::step    ? "step"
+        : name.type == Type::sleep ? "sleep"
+                                   : "event",
+        "done"};
+    step.recorded_at = clamped_time<microseconds>(row[3]);
+    auto value = as_text(row[1]).value_or("");
+    if (name.type == Type::sleep || name.type == Type::deadline) {
+        step.deadline = clamped_time<microseconds>(parse_number<std::int64_t>(value).value_or(0));
+        if (name.type == Type::deadline || step.deadline > now) step.state = "pending";
+    } else if (!value.empty()) {
+        step.value = std::move(value);
+    } else if (name.type == Type::event && as_bool(row[2]) != true) {
+        step.state = "timed_out";
+    }
+    return step;
+}
+
+} // namespace
+
+std::shared_ptr<const Clock> clock_at(const Target& target) {
+    struct Stopped final : Clock {
+        explicit Stopped(Timestamp at) : time(at) {}
+        [[nodiscard]] Timestamp now() const override { return time; }
+        Timestamp time;
+    };
+    return std::make_shared<Stopped>(target.now);
+}
+
+control::TransitionEffects transition_effects(const Target& target) {
+    return workflow::transition_effects(std::make_shared<workflow::Store>(
+        target.connection, clock_at(target), std::weak_ptr<notify::Notifier>(), target.table));
+}
+
+WorkflowReader::WorkflowReader(const JobTables& tables)
+    : tables_(tables),
+      now_(tables.target().now),
+      database_(std::make_shared<ReadOnlyDatabase>(tables.target().connection)),
+      store_(database_, clock_at(tables.target()), {}, tables.target().table) {}
+
+bool WorkflowReader::is_available() try {
+    if (tables_.target().table.sharded()) return false;
+    for (const auto table : {sql::promises_table, sql::waits_table})
+        static_cast<void>(store_.read(store_.statements().control().select_nothing_from(table)));
+    return true;
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+    return false;
+}
+
+void WorkflowReader::load(const workflow::Names& scopes) {
+    workflow::Names unread;
+    std::vector<Id> ids;
+    for (const auto& scope : scopes) {
+        const WorkflowNode shown{type_of_scope(scope), sql::scope::subject(scope)};
+        if (!nodes_.try_emplace(scope, Node{shown}).second) continue;
+        unread.push_back(scope);
+        if (shown.type == WorkflowNode::Type::job) ids.emplace_back(shown.name);
+    }
+    std::map<std::string, JobInfo> jobs;
+    if (const auto filter = ids.empty() ? std::nullopt : tables_.checked({.ids = ids})) {
+        for (auto& [id, job] : read_job_infos(tables_, tables_.views().front(), *filter, 0))
+            jobs[sql::scope::of(sql::scope::job, rowq::to_string(id))] = std::move(job);
+    }
+    auto reader = rows();
+    auto promises = reader.promises(unread);
+    reader.omit_reused_ids(promises);
+    for (const auto& scope : unread) {
+        Node& one = nodes_.at(scope);
+        if (auto job = jobs.extract(scope)) one.job = std::move(job.mapped());
+        if (auto promise = promises.extract(scope)) one.promise = std::move(promise.mapped());
+        if (one.promise && one.shown.type == WorkflowNode::Type::group &&
+            one.promise->state == ResultState::deleted)
+            one.promise.reset();
+        if (one.promise && !reader.was_corrected(scope)) one.changed_at = one.promise->changed_at;
+        derive_node_state(one);
+    }
+}
+
+const WorkflowReader::Node& WorkflowReader::node(const std::string& scope) {
+    if (!nodes_.contains(scope)) load({scope});
+    Node& found = nodes_.at(scope);
+    if (found.shown.type == WorkflowNode::Type::group && found.promise && !found.shown.group)
+        count_members(found);
+    return found;
+}
+
+void WorkflowReader::count_members(Node& group) {
+    auto [counts, changed_at, pending_members] = rows().census(group.promise.value());
+    group.changed_at = changed_at;
+    group.pending_members = std::move(pending_members);
+    group.ended = counts.complete();
+    group.failed = group.ended && !counts.succeeded();
+    group.shown.state = group_state(counts);
+    group.shown.group = std::move(counts);
+}
+
+JobWait WorkflowReader::describe(const sql::Wait& wait) {
+    const Node& target = node(wait.scope);
+    JobWait described{target.shown, target.ended, target.failed, wait.until};
+    if (target.ended || !wait.until || wait.until > now_) return described;
+    described.ended = true;
+    described.target.state = target.shown.type == WorkflowNode::Type::sleep ? "done" : "timed_out";
+    return described;
+}
+
+std::vector<JobWait> WorkflowReader::waits_of(const std::string& job) {
+    auto waits = sql::WorkflowSql::read_waits(
+        store_.read(sql::select_waits_of(store_.statements(), job, workflow::max_parents + 1)));
+    std::erase_if(waits, [](const sql::Wait& wait) { return wait.version <= 0; });
+    workflow::Names scopes;
+    for (const auto& wait : waits) scopes.push_back(wait.scope);
+    load(scopes);
+    std::vector<JobWait> described;
+    for (const auto& wait : waits) described.push_back(describe(wait));
+    std::ranges::stable_sort(described, {}, &JobWait::ended);
+    return described;
+}
+
+// A wait for an event may be stored three times: as an active wait, a deadline and an answer.
+void WorkflowReader::add_steps(
+    const std::string& job, std::size_t value_bytes, JobWorkflow& found) {
+    constexpr std::size_t max_steps = 200, time_bytes = 20;
+    const auto rows = store_.read(sql::select_steps(
+        store_.statements(), job, std::clamp(value_bytes, time_bytes, max_value_bytes) + 1,
+        max_steps + 1));
+    std::optional<std::string> incarnation;
+    for (const auto& row : workflow::Reader(store_).jobs({job}))
+        incarnation = row.second.incarnation;
+    std::set<std::pair<std::string, std::size_t>> events;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto name = workflow::StepName::parse(as_text(rows.at(i, 0)).value_or(""));
+        if (!name || name->incarnation != incarnation.value_or(name->incarnation)) continue;
+        incarnation = name->incarnation;
+        if (name->type == workflow::StepName::Type::start) continue;
+        found.more_steps = i == max_steps;
+        auto step = read_step(*name, rows.row(i), now_);
+        if (found.more_steps ||
+            (step.type == "event" && !events.emplace(name->name, name->occurrence).second))
+            continue;
+        step.value_truncated = truncate_value(step.value, value_bytes);
+        found.steps.push_back(std::move(step));
+    }
+    std::ranges::reverse(found.steps);
+    auto waits = workflow::Reader(store_).active_waits({job});
+    for (const auto& wait : waits[job]) {
+        if (wait.scope.starts_with(sql::scope::event) && !wait.until)
+            found.steps.push_back(
+                {.name = sql::scope::subject(wait.scope),
+                 .type = "event",
+                 .state = "pending",
+                 .recorded_at = began_at(wait)});
+    }
+}
+
+std::optional<JobWorkflow> WorkflowReader::workflow_of(const Id& id, std::size_t value_bytes) {
+    const auto canonical = canonical_id(tables_.target(), id);
+    if (!canonical || !is_available()) return std::nullopt;
+    const auto job = rowq::to_string(*canonical), scope = sql::scope::of(sql::scope::job, job);
+    JobWorkflow found;
+    auto reader = rows();
+    auto own = reader.promises({scope}, true);
+    reader.omit_reused_ids(own);
+    for (const auto& [name, promise] : own) {
+        found.result = store_.result_of(promise);
+        found.result_truncated = truncate_value(found.result->value, value_bytes);
+        if (reader.was_corrected(name)) found.result->ended_at.reset(); // nothing records that time
+        if (!promise.group.empty())
+            found.group = node(sql::scope::of(sql::scope::group, promise.group)).shown.group;
+    }
+    if (node(scope).job) found.waits = waits_of(job);
+    add_steps(job, value_bytes, found);
+    found.graph = GraphSearch(*this).around(scope);
+    if (!found.result && found.waits.empty() && found.steps.empty() && found.graph.edges.empty())
+        return std::nullopt;
+    return found;
+}
+
+GroupPage WorkflowReader::groups(const std::string& after, std::size_t limit) {
+    constexpr std::int64_t max_members = 100'000;
+    if (limit < 1 || limit > 1'000)
+        throw tables_.invalid("the limit of a page must be from 1 to 1000");
+    if (!after.empty()) store_.check_name("a job group", after);
+    workflow::Names scopes;
+    for (auto& group : sql::WorkflowSql::read_promises(
+             store_.read(sql::select_groups(store_.statements(), after, false, limit + 1))))
+        scopes.push_back(std::move(group.scope));
+    load(scopes);
+    GroupPage page{.more = scopes.size() > limit};
+    std::int64_t members = 0;
+    for (const auto& scope : scopes) {
+        if (page.groups.size() == limit || members >= max_members)
+            return {std::move(page.groups), true};
+        if (const auto& group = node(scope).shown.group) {
+            members += group->pending + group->done + group->failed;
+            page.groups.push_back(*group);
+        }
+    }
+    page.more &= !page.groups.empty(); // all may have expired meanwhile
+    return page;
+}
+
+std::optional<GroupDetails> WorkflowReader::show_group(const std::string& name) {
+    store_.check_name("a job group", name);
+    const auto scope = sql::scope::of(sql::scope::group, name);
+    const auto& group = node(scope).shown.group;
+    if (!group) return std::nullopt;
+    return GroupDetails{*group, GraphSearch(*this).around(scope)};
+}
+
+} // namespace rowq::detail::admin
+
+namespace rowq {
+
+std::string_view to_string(WorkflowNode::Type type) noexcept {
+    return std::array{"job", "group", "event", "sleep"}[static_cast<std::size_t>(type)];
+}
+
+std::string_view to_string(WorkflowGraph::Relation relation) noexcept {
+    return std::array{"after", "await", "member"}[static_cast<std::size_t>(relation)];
+}
+
+std::string_view group_state(const GroupStatus& group) noexcept {
+    if (group.cancelled) return "cancelled";
+    if (group.complete()) return group.succeeded() ? "done" : "failed";
+    return group.closed ? "closed" : "open";
+}
+
+} // namespace rowq

@@ -1,0 +1,85 @@
+// A temporary, isolated database for one test.
+#include "storage/db/database.hpp"
+#include "storage/db/url.hpp"
+#include "storage/sql/dialect.hpp"
+
+#include <rowq/testing.hpp>
+
+#include <fmt/format.h>
+#include <stdlib.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <random>
+#include <span>
+#include <system_error>
+
+namespace rowq {
+
+namespace detail::testing { namespace {
+
+StatementResult run_on(db::Database& database, std::string sql, std::vector<Value> parameters) {
+    const db::Query query(std::move(sql));
+    const db::Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
+    auto results = database.write(std::span(&call, 1));
+    auto& result = results.front();
+    return {std::move(result.column_names), result.affected, std::move(result.values)};
+}
+
+}} // namespace detail::testing
+
+namespace db = detail::db;
+
+// Owns a temporary directory (SQLite) or schema, and removes it with its contents.
+struct TestDatabase::State {
+    ~State() {
+        database.reset();
+        try {
+            if (!directory.empty()) std::filesystem::remove_all(directory);
+            if (!drop_schema.empty()) detail::testing::run_on(*server, drop_schema, {});
+        } catch (...) {
+            return; // the server may already have shut down
+        }
+    }
+
+    std::string directory;
+    std::string drop_schema; // the statement to run on `server`
+    std::unique_ptr<db::Database> server;
+    std::string url;
+    std::unique_ptr<db::Database> database;
+};
+
+TestDatabase::TestDatabase() : TestDatabase("sqlite:") {}
+
+TestDatabase::TestDatabase(std::string_view url) : state_(std::make_unique<State>()) {
+    if (db::scheme_of(url) == db::Scheme::sqlite) {
+        auto name = (std::filesystem::temp_directory_path() / "rowq_test_XXXXXX").string();
+        if (mkdtemp(name.data()) == nullptr)
+            throw std::system_error(errno, std::generic_category(), "cannot create " + name);
+        state_->directory = name;
+        state_->url = "sqlite:" + name + "/test.db";
+    } else {
+        std::random_device random;
+        const auto name = fmt::format("rowq_test_{:08x}{:08x}", random(), random());
+        state_->server = db::open_database(url, {});
+        const auto& dialect = detail::sql::dialect_for(state_->server->kind());
+        detail::testing::run_on(*state_->server, dialect.create_schema(name), {});
+        state_->drop_schema = dialect.drop_schema(name);
+        state_->url = state_->server->kind() == db::Kind::postgres
+                          ? db::with_option(url, "options", "-csearch_path%3D" + name)
+                          : db::with_path(url, name);
+    }
+    state_->database = db::open_database(state_->url, {});
+}
+
+TestDatabase::~TestDatabase() = default;
+TestDatabase::TestDatabase(TestDatabase&&) noexcept = default;
+TestDatabase& TestDatabase::operator=(TestDatabase&&) noexcept = default;
+
+const std::string& TestDatabase::url() const noexcept { return state_->url; }
+
+detail::StatementResult TestDatabase::run_with(std::string sql, std::vector<Value> parameters) {
+    return detail::testing::run_on(*state_->database, std::move(sql), std::move(parameters));
+}
+
+} // namespace rowq

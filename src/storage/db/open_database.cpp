@@ -1,0 +1,65 @@
+// Selects the driver for a connection URL.
+#include "storage/db/database.hpp"
+#include "storage/db/drivers.hpp"
+#include "storage/db/url.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+
+namespace rowq::detail::db {
+
+namespace {
+
+[[noreturn]] [[maybe_unused]] void not_built(
+    std::string_view database, std::string_view library, std::string_view package) {
+    throw Error(
+        ErrorCode::missing_driver,
+        fmt::format(
+            "this build of rowq has no driver for {}: install {} (Debian package {}) and build "
+            "rowq again",
+            database, library, package));
+}
+
+} // namespace
+
+std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
+    if (options.dialect && scheme_of(url) != Scheme::postgres)
+        throw Error(
+            ErrorCode::invalid_config,
+            "a PostgresDialect requires a postgresql:// URL; remove it for this database");
+    if (options.hooks.password && scheme_of(url) == Scheme::sqlite)
+        throw Error(
+            ErrorCode::invalid_config,
+            "SQLite has no passwords; remove the password callback or command for this database");
+    switch (scheme_of(url)) {
+    case Scheme::postgres:
+#if ROWQ_WITH_POSTGRES
+        return open_postgres(url, options);
+#else
+        not_built("PostgreSQL", "libpq", "libpq-dev");
+#endif
+    case Scheme::sqlite:
+#if ROWQ_WITH_SQLITE
+        return open_sqlite(url, options);
+#else
+        not_built("SQLite", "SQLite 3", "libsqlite3-dev");
+#endif
+    case Scheme::mysql:
+#if ROWQ_WITH_MYSQL
+        return open_mysql(url, options);
+#else
+        not_built("MySQL and MariaDB", "MariaDB Connector/C", "libmariadb-dev");
+#endif
+    case Scheme::other: break;
+    }
+    // The message omits the URL, because it may contain a password.
+    throw Error(
+        ErrorCode::connect,
+        fmt::format(
+            "{}; use postgresql://user@host/database, mysql://user@host/database or "
+            "sqlite:file",
+            url.empty() ? "the connection URL is empty" : "unrecognized connection URL"));
+}
+
+} // namespace rowq::detail::db

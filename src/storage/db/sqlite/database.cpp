@@ -1,0 +1,230 @@
+#include "storage/db/sqlite/database.hpp"
+
+#include "foundation/base/value_conversions.hpp"
+#include "storage/db/database.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+#include <sqlite3.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+namespace rowq::detail::db {
+
+namespace {
+
+// How long poll() waits for the write lock. Exceeds both a typical commit and the interval at which
+// another process's busy SqliteWriter yields the lock.
+constexpr std::chrono::milliseconds commit_poll_wait{250};
+
+// Detects external commits to an SQLite file with inotify.
+// Watches the write-ahead log, which exists for as long as this process has the database open. An
+// inotify event alone is not enough: it also fires for rowq's own writes, and it arrives before
+// SQLite makes the commit visible in shared memory. poll() therefore takes the write lock, which
+// waits for the other transaction to end, and reads the writer's `data_version`, which only other
+// connections' commits change.
+class SqliteCommitWatcher final : public CommitWatcher {
+public:
+    // `log` is the path of the write-ahead log. Throws `listen` if it cannot be watched, for
+    // example because of an inotify limit.
+    SqliteCommitWatcher(Database& database, const std::string& log)
+        : database_(database), notifications_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
+        if (notifications_ >= 0 && inotify_add_watch(notifications_, log.c_str(), IN_MODIFY) >= 0)
+            return;
+        const int error = errno;
+        std::string why = std::generic_category().message(error);
+        if (error == EMFILE) why += "; check fs.inotify.max_user_instances and ulimit -n";
+        if (error == ENOSPC) why = "the limit fs.inotify.max_user_watches is reached";
+        if (notifications_ >= 0) close(notifications_);
+        throw Error(
+            ErrorCode::listen,
+            fmt::format(
+                "{} cannot be watched ({}): jobs from other processes will be found by polling",
+                log, why));
+    }
+
+    ~SqliteCommitWatcher() override { close(notifications_); }
+
+    [[nodiscard]] int descriptor() const noexcept override { return notifications_; }
+    [[nodiscard]] bool poll() noexcept override {
+        maybe_changed_ |= written();
+        if (!maybe_changed_) return false;
+        try {
+            static const Query data_version{"PRAGMA data_version"};
+            const std::array calls{Call{&data_version, {}}};
+            const auto results = database_.write(calls, {.response = commit_poll_wait});
+            const std::int64_t version = as_integer(results.front().at(0, 0)).value();
+            maybe_changed_ = false;
+            return std::exchange(version_, version) != version;
+        } catch (...) {
+            return false; // usually the write lock was unavailable; the next call checks again
+        }
+    }
+
+private:
+    // Drains the inotify events and returns whether there were any. There are few, because the kernel
+    // coalesces identical events.
+    [[nodiscard]] bool written() const noexcept {
+        alignas(inotify_event) std::array<char, 1024> events;
+        bool any = false;
+        while (read(notifications_, events.data(), events.size()) > 0) any = true;
+        return any;
+    }
+
+    Database& database_;
+    int notifications_ = -1;
+    bool maybe_changed_ = true; // the log may have changed since `data_version` was last read
+    std::int64_t version_ = -1;
+};
+
+} // namespace
+
+std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& options) {
+    return std::make_unique<SqliteDatabase>(parse_sqlite_url(url), options);
+}
+
+SqliteDatabase::SqliteDatabase(SqliteUrl url, const Options& options)
+    : url_(std::move(url)),
+      options_(options),
+      limits_(sqlite_limits(url_, options)),
+      readers_(
+          [this] { return open_reader(); }, options.pool_size, options.acquire_timeout, Backoff{}) {
+}
+
+template <class Read>
+Results SqliteDatabase::with_reader(const Read& work) {
+    if (url_.in_memory()) return writer().read(this, work, limits_);
+    return work(static_cast<SqliteConnection&>(*readers_.acquire()));
+}
+
+Server SqliteDatabase::server() {
+    check_open();
+    if (url_.mode == SqliteMode::read_only)
+        static_cast<void>(readers_.acquire());
+    else
+        static_cast<void>(file());
+    const int number = sqlite3_libversion_number();
+    return {Kind::sqlite, number / 1'000'000, number / 1'000 % 1'000, sqlite3_libversion()};
+}
+
+Results SqliteDatabase::read(std::span<const Call> calls, RunOptions) {
+    check_open();
+    if (calls.empty()) return {};
+    return with_reader([calls](SqliteConnection& session) { return session.read(calls); });
+}
+
+Results SqliteDatabase::transact(const Work& work, RunOptions requested) {
+    check_open();
+    check_writable();
+    SqliteLimits shortened = limits();
+    shortened.lock = std::min(shortened.lock, requested.response);
+    return writer().write(
+        this,
+        [&work](SqliteConnection& session) {
+            Transaction transaction(session, {}); // the writer begins and commits
+            return work(transaction);
+        },
+        shortened);
+}
+
+std::unique_ptr<CommitWatcher> SqliteDatabase::watch_commits() {
+    check_open();
+    if (url_.in_memory()) return std::make_unique<CommitWatcher>();
+    return std::make_unique<SqliteCommitWatcher>(*this, file().path() + "-wal");
+}
+
+std::unique_ptr<PooledTransaction> SqliteDatabase::open_transaction(RunOptions) {
+    check_open();
+    check_writable();
+    return writer().open_transaction(this, limits(), shutdown_deadline_);
+}
+
+void SqliteDatabase::prepare(std::span<const Query> queries) {
+    check_open();
+    with_reader([queries](SqliteConnection& session) {
+        for (const Query& query : queries) session.prepare(query);
+        return Results{};
+    });
+}
+
+SqliteLimits SqliteDatabase::limits() const {
+    using std::chrono::milliseconds;
+    const auto left = shutdown_deadline_.load() - std::chrono::steady_clock::now();
+    SqliteLimits shortened = limits_;
+    if (left < shortened.lock)
+        shortened.lock = std::max(milliseconds(0), std::chrono::floor<milliseconds>(left));
+    return shortened;
+}
+
+void SqliteDatabase::close() noexcept {
+    closed_ = true;
+    readers_.close();
+    const std::lock_guard lock(mutex_);
+    if (file_ != nullptr) file_->writer().cancel(this);
+}
+
+std::optional<FileLock> SqliteDatabase::try_lock(std::uint64_t number) {
+    check_open();
+    check_writable();
+    return file().file_locks().try_lock(number);
+}
+
+SqliteFile& SqliteDatabase::file() {
+    const std::lock_guard lock(mutex_);
+    if (file_ != nullptr) return *file_;
+    auto opened = SqliteFile::open(url_, options_);
+    const auto set_up = [this](SqliteConnection& session) {
+        session.set_up(options_.hooks.on_connect);
+        return Results();
+    };
+    if (options_.hooks.on_connect) opened->writer().read(this, set_up, limits_);
+    file_ = std::move(opened);
+    return *file_;
+}
+
+// Opens a reader with the writer's path, so that both use the same write-ahead log.
+std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
+    SqliteUrl url = url_;
+    if (url_.mode != SqliteMode::read_only)
+        url.path = file().path();
+    else if (const std::shared_ptr<SqliteFile> existing = SqliteFile::find(url_.path))
+        url.path = existing->path();
+    auto reader = std::make_unique<SqliteConnection>(url, SqliteConnection::Use::reader, limits_);
+    if (options_.hooks.on_connect) reader->set_up(options_.hooks.on_connect);
+    return reader;
+}
+
+void SqliteDatabase::check_open() const {
+    if (closed_)
+        throw Error(
+            ErrorCode::closed,
+            fmt::format("rowq has already closed its connections to {}", url_.display_name()));
+}
+
+void SqliteDatabase::check_may_wait() const {
+    const std::lock_guard lock(mutex_);
+    if (file_ != nullptr) file_->writer().check_may_wait();
+}
+
+bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
+    const std::lock_guard lock(mutex_);
+    return file_ != nullptr &&
+           file_->writer().checked_out_until() > SqliteWriter::clock::now() - period;
+}
+
+void SqliteDatabase::check_writable() const {
+    if (url_.mode == SqliteMode::read_only)
+        throw Error(
+            ErrorCode::database,
+            fmt::format(
+                "{} is read-only because its connection URL has mode=ro", url_.display_name()));
+}
+
+} // namespace rowq::detail::db

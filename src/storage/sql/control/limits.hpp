@@ -1,0 +1,34 @@
+// The statements on the control tables of limits. They apply to one job table. Times are
+// microseconds since 1970 by the database's clock.
+#pragma once
+
+#include "storage/sql/control/control_tables.hpp"
+
+namespace rowq::detail::sql {
+
+// Each comment gives the parameters in parentheses, and the result columns after the arrow.
+struct LimitSql {
+    explicit LimitSql(const ControlSql& control);
+
+    // -> queue, per key (0 or 1), concurrency, jobs per period, period in ms, burst, declaration
+    db::Query select_limits;
+    // Takes the columns of select_limits. A NULL declaration keeps the stored one.
+    db::Query upsert_limit;
+    db::Query delete_limit; // (queue, per key)
+
+    // (queue, JSON array of [usage row]) -> for each element: the time, version, refill time, shares
+    // and the usage row's id. Only the time and that id if the row does not exist.
+    db::Query select_usage;
+    db::Query select_usages; // (queue) -> the same, for the first 10,000 rows of keys in use
+    // (queue, JSON array of [usage row, expected version, refill time, shares, expiry], new version).
+    // Writes each row that is missing or has the expected version, in the order of the array.
+    db::Query swap_usage;
+    db::Query prune_usage; // deletes the rows that have expired
+
+    // A session's lock that shows a holder of slots to be alive. Not for SQLite.
+    db::Query lock_holder;      // (holder) -> whether the lock was taken
+    db::Query holder_is_locked; // (holder) -> whether another session has the lock
+    db::Query keep_alive;
+};
+
+} // namespace rowq::detail::sql

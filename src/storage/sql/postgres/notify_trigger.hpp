@@ -1,0 +1,16 @@
+// PostgreSQL: a trigger that sends NOTIFY for jobs inserted with plain SQL.
+#pragma once
+
+#include "storage/sql/dialect.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace rowq::detail::sql {
+
+// Returns the trigger's DDL, which is idempotent and safe to run concurrently. The table must have
+// a column named `queue`.
+[[nodiscard]] std::string postgres_notify_trigger_ddl(
+    const Dialect& dialect, std::string_view table);
+
+} // namespace rowq::detail::sql

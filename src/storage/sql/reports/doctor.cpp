@@ -1,0 +1,135 @@
+#include "storage/sql/reports/doctor.hpp"
+
+#include "storage/sql/control/schedules.hpp"
+#include "storage/sql/push/unique_keys.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace rowq::detail::sql {
+
+std::string Probe::text() const {
+    std::string select = "SELECT ";
+    for (const auto& fact : facts) select += fact.expression + ", ";
+    return select + fix + " FROM " + from + " LIMIT " + std::to_string(threshold::findings);
+}
+
+Probe connection_headroom_probe(std::string fix, std::string from) {
+    return {
+        .problem = {.check = "connections", .code = "connection_headroom"},
+        .message = "few connections are left, so a worker that starts or reconnects may be refused",
+        .facts = {{"limit", "rowq_name"}, {"allowed", "rowq_limit"}, {"in use", "rowq_used"}},
+        .fix = std::move(fix),
+        .from = std::move(from)};
+}
+
+std::string own_table_names(db::Kind kind, const TableSql& t) {
+    std::string list = literal(t.table.relation());
+    for (const auto& step : ControlSql(kind, t.table.name()).migrations())
+        list += ", " + literal(step.table);
+    return list;
+}
+
+Probe unsafe_durability_probe(std::string from) {
+    return {
+        .problem = problems::unsafe_durability,
+        .message = "a crash can lose committed jobs or bring finished ones back",
+        .facts = {{"setting", "rowq_setting"}},
+        .fix = "rowq_fix",
+        .from = std::move(from)};
+}
+
+const DoctorSql& doctor_sql(db::Kind kind) {
+    if (kind == db::Kind::postgres) return postgres_doctor_sql();
+    if (kind == db::Kind::sqlite) return sqlite_doctor_sql();
+    return kind == db::Kind::mysql ? mysql_doctor_sql() : mariadb_doctor_sql();
+}
+
+// On PostgreSQL, FOR UPDATE needs the privilege to update any one column. MariaDB requires none.
+std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t) {
+    return {
+        kind == db::Kind::postgres
+            ? "EXPLAIN SELECT 1 FROM " + t.name + " WHERE false FOR UPDATE"
+            : "EXPLAIN UPDATE " + t.name + " SET " + t.id + " = " + t.id + " WHERE false",
+        "EXPLAIN DELETE FROM " + t.name + " WHERE false"};
+}
+
+std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const ControlSql& control) {
+    using Verbs = std::vector<std::string>;
+    std::vector<FeaturePrivilege> all;
+    std::string_view feature;
+    std::string in_use;
+    const auto need_on = [&](const std::string& table, const std::string& column,
+                             const Verbs& verbs) {
+        const auto select = "SELECT " + column + " FROM " + table;
+        for (const auto& verb : verbs) {
+            const auto test =
+                verb == "SELECT"   ? select
+                : verb == "INSERT" ? "INSERT INTO " + table + " (" + column + ") " + select
+                : verb == "UPDATE" ? "UPDATE " + table + " SET " + column + " = " + column
+                                   : "DELETE FROM " + table;
+            all.push_back(
+                {feature, "GRANT " + verb + " ON " + table, "EXPLAIN " + test + " WHERE false",
+                 in_use});
+        }
+    };
+    const auto need = [&](std::string_view table, const Verbs& verbs) {
+        need_on(control.qualified(table), "table_name", verbs);
+    };
+    const auto begin = [&](std::string_view name, std::string_view definitions = {}) {
+        feature = name;
+        in_use = definitions.empty()
+                     ? ""
+                     : "SELECT 1 FROM " + control.qualified(definitions) +
+                           " WHERE table_name = " + control.job_table_key() + " LIMIT 1";
+        if (!definitions.empty()) need(definitions, {"SELECT"});
+    };
+    const Verbs every{"SELECT", "INSERT", "UPDATE", "DELETE"};
+
+    begin("heartbeats");
+    need(workers_table, every);
+    need(counters_table, every);
+    need(run_stats_table, every);
+    begin("pauses and cancels");
+    need(pauses_table, {"SELECT"});
+    need(requests_table, {"SELECT", "DELETE"});
+    begin("limits", limits_table);
+    need(limit_usage_table, every);
+    begin("schedules", schedules_table);
+    need(schedules_table, {"UPDATE"});
+    if (t.has(Role::payload)) need_on(t.name, t.column(Role::payload), {"INSERT"});
+    begin("results, dependencies and steps", promises_table);
+    need(promises_table, {"INSERT", "UPDATE", "DELETE"});
+    need(waits_table, every);
+    need(wakeups_table, every);
+    if (!t.has(Role::unique_key)) return all;
+    begin("unique jobs");
+    need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});
+    need(unique_keys_table, {"SELECT", "DELETE"});
+    return all;
+}
+
+const Statement& head_query(const QueuePlan& plan) {
+    if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) return rows->claim.from_head;
+    if (const auto* files = std::get_if<FileLockPlan>(&plan.claim))
+        return files->candidates.from_head;
+    if (const auto* keys = std::get_if<AdvisoryPlan>(&plan.claim)) {
+        // MySQL searches in a setup statement, and then only reads the row that it found.
+        for (const auto& statement : keys->claim.setup) {
+            if (std::ranges::count(statement.parameters, Parameter::limit) > 0) return statement;
+        }
+        return keys->claim.from_head;
+    }
+    const auto& lease = std::get<LeasePlan>(plan.claim);
+    const auto* update = std::get_if<LeasePlan::UpdateReturning>(&lease.method);
+    return update != nullptr ? update->claim.from_head : lease.candidates.value().from_head;
+}
+
+bool has_plan(const Statement& statement) {
+    return std::ranges::any_of(
+        std::array{"SELECT ", "WITH ", "(", "INSERT ", "UPDATE ", "DELETE "},
+        [&](const char* start) { return statement.text().starts_with(start); });
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,78 @@
+#include "storage/sql/workflow/wakeups.hpp"
+
+#include "foundation/base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+#include <sstream>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+constexpr const char* is_sweep_row = "due_us = -1 AND id = 'sweep'";
+
+std::string wakeups_of(const WorkflowSql& w) { return w.control().qualified(wakeups_table); }
+
+} // namespace
+
+// Each subject ends with a zero byte, which no name contains.
+db::Parameters wakeup_values(const Wakeup& wakeup) {
+    std::string list;
+    for (const auto& subject : wakeup.subjects) list.append(subject).push_back('\0');
+    return {wakeup.due_us, wakeup.id, copy_bytes(list)};
+}
+
+std::vector<Wakeup> read_wakeups(const db::Result& rows) {
+    std::vector<Wakeup> found;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        found.push_back(
+            {as_integer(rows.at(i, 0)).value_or(0), as_text(rows.at(i, 1)).value_or("")});
+        std::istringstream list(as_text(rows.at(i, 2)).value_or(""));
+        for (std::string subject; std::getline(list, subject, '\0');) {
+            if (is_text_id(subject)) found.back().subjects.push_back(subject);
+        }
+    }
+    return found;
+}
+
+Statement lock_due_wakeups(const WorkflowSql& w, Timestamp now, std::size_t limit) {
+    const Sql now_us = Sql::value(std::int64_t{now.time_since_epoch().count()});
+    return w.table().statement(
+        "SELECT due_us, id, subjects FROM " + wakeups_of(w) +
+        where({w.table_key(), "due_us BETWEEN 0 AND " + now_us}) + " ORDER BY due_us, id LIMIT " +
+        std::to_string(limit) + w.control().pick(skip_locked, skip_locked, ""));
+}
+
+Statement remove_wakeup(const WorkflowSql& w, const Wakeup& wakeup) {
+    return w.table().statement(
+        "DELETE FROM " + wakeups_of(w) +
+        where(
+            {w.table_key(), "due_us = " + Sql::value(wakeup.due_us),
+             "id = " + Sql::value(wakeup.id)}));
+}
+
+Statement select_agenda(const WorkflowSql& w) {
+    return fmt::format(
+        "SELECT (SELECT due_us FROM {wakeups} WHERE {table} AND due_us >= 0 ORDER BY due_us LIMIT 1),"
+        " (SELECT check_us FROM {waits} WHERE {table} ORDER BY check_us LIMIT 1),"
+        " (SELECT ticket FROM {waits} WHERE {table} AND ticket > 0 ORDER BY ticket DESC LIMIT 1),"
+        " (SELECT subjects FROM {wakeups} WHERE {table} AND {sweep})",
+        fmt::arg("wakeups", wakeups_of(w)), fmt::arg("waits", w.control().qualified(waits_table)),
+        fmt::arg("table", w.table_key()), fmt::arg("sweep", is_sweep_row));
+}
+
+Statement move_sweep(
+    const WorkflowSql& w, const std::optional<std::string>& from, const std::string& to) {
+    const Sql position = Sql::value(copy_bytes(to));
+    if (from)
+        return w.table().statement(
+            "UPDATE " + wakeups_of(w) + " SET subjects = " + position +
+            where({w.table_key(), is_sweep_row, "subjects = " + Sql::value(copy_bytes(*from))}));
+    return w.table().statement(
+        "INSERT INTO " + wakeups_of(w) + " (table_name, due_us, id, subjects) VALUES (" +
+        w.control().job_table_key() + ", -1, 'sweep', " + position + ")" +
+        w.control().on_duplicate("table_name, due_us, id", ""));
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,71 @@
+#include "storage/sql/workflow/workflow_queries.hpp"
+
+#include "foundation/base/value_conversions.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+std::string has_result_state(ResultState state) {
+    return "state = " + std::to_string(static_cast<int>(state));
+}
+
+Statement first_rows_of(const WorkflowSql& w, const Sql& select, std::size_t limit) {
+    return w.table().statement(select + " LIMIT " + std::to_string(limit));
+}
+
+} // namespace
+
+Statement select_groups(
+    const WorkflowSql& w, const std::string& after, bool only_open, std::size_t limit) {
+    std::string end(scope::group); // follows every text that starts with the prefix
+    ++end.back();
+    const Sql condition = conjunction(
+        {"scope > " + Sql::value(scope::of(scope::group, after)), "scope < " + Sql::value(end),
+         only_open ? has_result_state(ResultState::pending)
+                   : "NOT (" + has_result_state(ResultState::deleted) + ")"});
+    return first_rows_of(
+        w, w.promises_where(condition, false, "PRIMARY") + " ORDER BY scope", limit);
+}
+
+// The row of a dead letter looks unfinished.
+Statement select_cancellable_members(const WorkflowSql& w, const std::string& group) {
+    const auto states = "(" + has_result_state(ResultState::pending) + " OR " +
+                        has_result_state(ResultState::cancelled) + " OR " +
+                        has_result_state(ResultState::dead) + " AND dead_letter IS NULL)";
+    return w.table().statement(
+        "SELECT scope FROM " + w.control().qualified(promises_table) +
+        where({"job_group = " + Sql::value(group), states, w.in_table()}) +
+        " ORDER BY ordinal DESC");
+}
+
+Statement select_steps(
+    const WorkflowSql& w, const std::string& job, std::size_t value_bytes, std::size_t limit) {
+    return first_rows_of(
+        w,
+        "SELECT name, SUBSTR(value, 1, " + std::to_string(value_bytes) +
+            "), value IS NOT NULL, changed_us FROM " + w.control().qualified(promises_table) +
+            where({"scope = " + Sql::value(scope::of(scope::steps, job)), w.in_table()}) +
+            " ORDER BY ordinal DESC",
+        limit);
+}
+
+Statement select_waits_of(const WorkflowSql& w, const std::string& job, std::size_t limit) {
+    return first_rows_of(
+        w, w.waits_where("job_id = " + Sql::value(job)) + " ORDER BY ticket + 0 DESC, ordinal",
+        limit);
+}
+
+Statement select_waits_for(const WorkflowSql& w, const std::string& target, std::size_t limit) {
+    return first_rows_of(w, w.waits_where("scope = " + Sql::value(target)), limit);
+}
+
+Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size_t limit) {
+    return first_rows_of(
+        w,
+        w.waits_where(w.table_key() + " AND ticket > 0") + " ORDER BY ticket" +
+            (newest_first ? " DESC" : ""),
+        limit);
+}
+
+} // namespace rowq::detail::sql

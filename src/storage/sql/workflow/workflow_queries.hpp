@@ -1,0 +1,27 @@
+// The statements of rowq::Admin on rowq_promises and rowq_waits.
+#pragma once
+
+#include "storage/sql/workflow/workflow.hpp"
+
+namespace rowq::detail::sql {
+
+// Selects the promises of the groups whose names follow `after`, in name order.
+[[nodiscard]] Statement select_groups(
+    const WorkflowSql& w, const std::string& after, bool only_open, std::size_t limit);
+// Selects the scopes of a group's members that are pending or may have been redriven, newest first.
+[[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
+
+// Selects a job's steps, newest first: the name, the beginning of the value, whether there is a
+// value, and the time in microseconds.
+[[nodiscard]] Statement select_steps(
+    const WorkflowSql& w, const std::string& job, std::size_t value_bytes, std::size_t limit);
+
+// These select waits, for WorkflowSql::read_waits(). The first two include those that have ended.
+[[nodiscard]] Statement select_waits_of(
+    const WorkflowSql& w, const std::string& job, std::size_t limit);
+[[nodiscard]] Statement select_waits_for(
+    const WorkflowSql& w, const std::string& target, std::size_t limit);
+[[nodiscard]] Statement select_active_waits(
+    const WorkflowSql& w, bool newest_first, std::size_t limit);
+
+} // namespace rowq::detail::sql

@@ -17,6 +17,7 @@ class KindOptions(TypedDict, total=False):
     max_attempts: int | Literal["unlimited"] | None
     backoff: tuple[Duration, Duration] | None
     timeout: Duration | None
+    expires: Duration | None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,6 +25,7 @@ class DeclaredWorkerOptions:
     max_attempts: int | Literal["unlimited"] | None = None
     backoff: tuple[Duration, Duration] | None = None
     timeout: Duration | None = None
+    expires: Duration | None = None
     workers: int | None = None
     dead_letter: str | None = None
     order: str | None = None

@@ -26,7 +26,7 @@ void require_wakeups(db::Database& database, const std::string& job_table) {
     if (access == TableAccess::readable || schema.locate(sql::waits_table) != TableAccess::readable)
         return;
     schema.require(
-        access, "a worker", "GRANT SELECT, INSERT, UPDATE, DELETE on rowq_wakeups to this user");
+        access, "a worker", "give this user the same rights on rowq_wakeups as on rowq_waits");
 }
 
 } // namespace

@@ -92,7 +92,7 @@ INSERT INTO `jobs` (`payload`) VALUES (?1);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 9
+    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 10
     END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -191,7 +191,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
-    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 10 END AS rowq_state, `retry_after` AS
     rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -271,8 +271,8 @@ INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT `queue` AS
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE 2 END WHEN `locked_until` > ?1 THEN 5 ELSE 9
-    END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
+    `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE 2 END WHEN `locked_until` > ?1 THEN 5 ELSE
+    10 END AS rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue,
     rowq_state;
 
 -- the claim index
@@ -378,7 +378,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
     THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
-    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 10 END AS
     rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -519,7 +519,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
     THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
-    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 10 END AS
     rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -640,7 +640,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 0 WHEN `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN CASE WHEN false
     THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3 ELSE 2 END END WHEN `processed_at` IS
-    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 9 END AS
+    NULL AND `locked_until` > ?1 THEN 5 WHEN `processed_at` IS NOT NULL THEN 6 ELSE 10 END AS
     rowq_state, `retry_after` AS rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload
@@ -795,7 +795,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     rowq_queue, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
-    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 10 END AS rowq_state, `retry_after` AS
     rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1048,7 +1048,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR
     `retry_after` <= ?1) THEN 0 WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     `retry_after` > ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE(`attempt`, 1) > 1 THEN 3
-    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 9 END AS rowq_state, `retry_after` AS
+    ELSE 2 END END WHEN `locked_until` > ?1 THEN 5 ELSE 10 END AS rowq_state, `retry_after` AS
     rowq_due FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload
@@ -1188,7 +1188,7 @@ INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 9
+    (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 0 WHEN `locked_until` > ?1 THEN 5 ELSE 10
     END AS rowq_state FROM `jobs`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -1282,7 +1282,7 @@ INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT `select` AS rowq_queue, CASE
-    WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 0 WHEN `lease end` > ?1 THEN 5 ELSE 9 END
+    WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 0 WHEN `lease end` > ?1 THEN 5 ELSE 10 END
     AS rowq_state FROM `main`.`Two "Words"`) AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index

@@ -49,7 +49,7 @@ INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 
 -- stats
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    true THEN 0 ELSE 9 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    true THEN 0 ELSE 10 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -113,7 +113,7 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
     ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -174,7 +174,7 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
-    ?1 THEN CASE WHEN false THEN 4 ELSE 2 END ELSE 9 END AS rowq_state, "retry_after" AS rowq_due
+    ?1 THEN CASE WHEN false THEN 4 ELSE 2 END ELSE 10 END AS rowq_state, "retry_after" AS rowq_due
     FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
@@ -243,7 +243,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1)
     THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN CASE WHEN false THEN 4 ELSE CASE
     WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS NOT NULL THEN 6
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -342,7 +342,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1)
     THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN CASE WHEN false THEN 4 ELSE CASE
     WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS NOT NULL THEN 6
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -415,7 +415,7 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
     ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -489,7 +489,7 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
     rowq_queue, CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1)
     THEN 0 WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN CASE WHEN false THEN 4 ELSE CASE
     WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END WHEN "processed_at" IS NOT NULL THEN 6
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
@@ -609,7 +609,7 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT "queue" AS
     rowq_queue, CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" >
     ?1 THEN CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END
-    ELSE 9 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    ELSE 10 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
     rowq_queue, rowq_state;
 
 -- the claim index
@@ -777,7 +777,7 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES (?1,
 -- stats: ?1 now
 SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT '' AS rowq_queue,
     CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN
-    CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END ELSE 9
+    CASE WHEN false THEN 4 ELSE CASE WHEN COALESCE("attempt", 1) > 1 THEN 3 ELSE 2 END END ELSE 10
     END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
     rowq_state;
 
@@ -872,7 +872,7 @@ INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 
 -- stats
 SELECT rowq_queue, rowq_state, count(*), NULL, NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN
-    true THEN 0 ELSE 9 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
+    true THEN 0 ELSE 10 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

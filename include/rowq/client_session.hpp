@@ -40,7 +40,8 @@ public:
     /// reports it. Otherwise rowq asks for it with a second statement.
     ///
     /// @param parameters One for each placeholder, in order. Times are passed as text. On
-    ///   PostgreSQL, leave the type of a text to the server.
+    ///   PostgreSQL, leave the type of a text to the server. A job with parents or a deadline
+    ///   also needs Bytes.
     /// @throws Error with ErrorCause::duplicate for MySQL's error 1062, from which a unique push
     ///   recovers. Any other exception ends the push and reaches its caller.
     virtual Result execute(const std::string& sql, std::span<const Value> parameters) = 0;

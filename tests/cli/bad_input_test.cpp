@@ -272,7 +272,7 @@ TEST_P(BadInput, help_is_no_error) {
 }
 
 TEST(FullDisk, fails_the_push_and_keeps_existing_jobs) {
-    const SmallDisk disk("600k");
+    const SmallDisk disk("900k");
     ROWQ_SKIP_IF(disk.missing());
     TemporaryFolder outside;
     const std::vector<std::string> environment{"ROWQ_DB=sqlite:" + (disk / "app.db")};

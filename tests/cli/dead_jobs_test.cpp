@@ -122,7 +122,7 @@ payload = "payload"
     for (const char* key : {"oldest_due_seconds", "paused", "workers"}) stats.erase(key);
     EXPECT_EQ(
         stats.dump(),
-        R"({"cancelled":0,"dead":2,"deferred":0,"done":2,"due":2,"queue":"default","retrying":0,"running":1,"scheduled":0,"waiting":0})");
+        R"({"cancelled":0,"dead":2,"deferred":0,"done":2,"due":2,"expired":0,"queue":"default","retrying":0,"running":1,"scheduled":0,"waiting":0})");
     EXPECT_EQ(output(tasks + "purge --older-than 1h"), "1 deleted\n");
     EXPECT_EQ(output(tasks + "purge --older-than 1h --state dead"), "1 deleted\n");
     EXPECT_EQ(output(tasks + "redrive --queue default"), "1 moved\n");

@@ -41,7 +41,7 @@ NAMES = {
             with_parents""",
     },
     "schedule": {
-        "c++ cli toml": """columns cron every headers kind max_missed missed overlap partition_key
+        "c++ cli toml": """columns cron every expires headers kind max_missed missed overlap partition_key
             priority queue time_zone""",
         "c++ toml": "name payload",
         "toml": "route table",

@@ -352,9 +352,9 @@ TEST_P(LeaseRoles, descriptions_are_compared_with_constraints_and_rows) {
 }
 
 TEST_P(LeaseRoles, order_over_random_ids_causes_a_warning) {
-    create_tasks("uid char(36) NOT NULL UNIQUE, account int");
+    create_tasks("uid char(36) NOT NULL UNIQUE, account int NOT NULL");
     const auto described =
-        table("tasks").id("uid").payload("payload").partition_key("account").order(Ordering::none);
+        table("tasks").id("uid").payload("payload").partition_key("account").order(Ordering::key);
     drain(described.order_by("id"));
     EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "random order"));
     drain(described);

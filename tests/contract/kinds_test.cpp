@@ -199,7 +199,9 @@ TEST_P(JobKinds, are_set_by_schedules_and_per_job_of_a_batch) {
 TEST_P(JobKinds, are_optional_in_a_standard_table_of_an_older_version) {
     auto worker = broker();
     create_standard_table(worker, {.claim = strategy()});
-    session().run("ALTER TABLE rowq_jobs DROP COLUMN kind");
+    if (!mysql()) session().run("DROP INDEX rowq_jobs_keyed");
+    for (const std::string column : {"kind", "partition_key"})
+        session().run("ALTER TABLE rowq_jobs DROP COLUMN " + column);
     const auto standard = standard_table({.claim = strategy()});
     const Id id = Publisher<std::string>(worker, standard, "q").push("1");
     EXPECT_TRUE(Admin(worker, standard).show(id));

@@ -9,6 +9,8 @@
 #include <rowq/native/postgres.hpp>
 #include <rowq/standard_table.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <future>
 
@@ -19,7 +21,7 @@ using namespace std::chrono_literals;
 // A client that, like PyMySQL, writes the parameters into the statement and returns only rows.
 class TextClient final : public ClientSession {
 public:
-    explicit TextClient(Session& session) : session_(session) {}
+    TextClient(Session& session, bool postgres) : session_(session), postgres_(postgres) {}
 
     Result execute(const std::string& sql, std::span<const Value> parameters) override try {
         std::string text;
@@ -31,6 +33,8 @@ public:
                 text += std::to_string(*number);
             else if (std::holds_alternative<Null>(parameters[used - 1]))
                 text += "NULL";
+            else if (const auto* bytes = std::get_if<Bytes>(&parameters[used - 1]))
+                text += bytes_literal(*bytes);
             else
                 text += literal(std::get<std::string>(parameters[used - 1]));
         }
@@ -60,7 +64,14 @@ public:
     bool autocommits = false;
 
 private:
+    [[nodiscard]] std::string bytes_literal(const Bytes& bytes) const {
+        std::string text = postgres_ ? "'\\x" : "X'";
+        for (const auto byte : bytes) text += fmt::format("{:02x}", static_cast<int>(byte));
+        return text + "'";
+    }
+
     Session& session_;
+    bool postgres_;
 };
 
 class PushPaths : public QueueTest {
@@ -102,7 +113,7 @@ TEST_P(PushPaths, each_job_can_have_its_own_queue_and_options) {
 TEST_P(PushPaths, any_client_can_push_a_graph_in_its_own_transaction) {
     open(database().url());
     const auto own = database().connect();
-    TextClient client(*own);
+    TextClient client(*own, postgres());
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
         own->run("BEGIN");
         const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.group = "g"});
@@ -117,7 +128,7 @@ TEST_P(PushPaths, any_client_can_push_a_graph_in_its_own_transaction) {
 TEST_P(PushPaths, any_client_can_push_in_its_own_transaction) {
     open(database().url());
     const auto own = database().connect();
-    TextClient client(*own);
+    TextClient client(*own, postgres());
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
         own->run("BEGIN");
         const auto id = publisher->push(client, "100% 'plain'?", {.delay = 1h});
@@ -141,7 +152,7 @@ TEST_P(PushPaths, any_client_can_push_in_its_own_transaction) {
 TEST_P(PushPaths, a_failed_push_leaves_no_transaction_open_on_a_client_in_autocommit) {
     open(database().url());
     const auto own = database().connect();
-    TextClient client(*own);
+    TextClient client(*own, postgres());
     client.autocommits = true;
     EXPECT_TRUE(error_of([&] { publisher->push(client, "orphan", {.after = {999}}); }));
     own->run("INSERT INTO jobs (payload) VALUES ('own')");

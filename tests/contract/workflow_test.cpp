@@ -353,7 +353,7 @@ TEST_P(WorkflowsOnLeases, a_refused_push_stores_nothing) {
     use(bare.headers("headers").due_at("retry_after"));
     refuses(ErrorCode::invalid_config, "failed_at", {.after = {plain}});
     EXPECT_EQ(count() + rows("rowq_promises") + rows("rowq_waits"), 1);
-    session().run("DROP TABLE rowq_waits");
+    session().run("DROP TABLE rowq_wakeups");
     use(table);
     refuses(ErrorCode::schema, "rowq migrate", {});
 }

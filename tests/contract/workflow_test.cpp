@@ -706,6 +706,7 @@ TEST_P(Expiry, is_checked_before_the_start_and_lifted_by_a_redrive) {
         publisher->push_unique("k", "late", {.push = {.keep_result = 1h, .expires = 1h}}).id;
     const auto child = push("c", {.after = {id}});
     pass_deadlines();
+    EXPECT_EQ(admin().explain(id).reasons.at(0).code, "past_deadline");
     EXPECT_EQ(publisher->push_unique("k", "next").outcome, PushOutcome::deferred);
     work_on_graphs();
     EXPECT_EQ(value_of(child), "dead: its parent job 1 is expired");

@@ -198,6 +198,13 @@ void check_registration(Examination& exam) {
         findings, [](const preflight::Finding& one) { return one.code == ErrorCode::schema; });
     if (denied > 0) exam.skip("the database user may not read the control tables");
     add_startup_findings(exam, "registration_conflict", findings);
+
+    // The order may be set in a subscription, which doctor cannot see. A live worker proves that it is.
+    const auto described = exam.subscription().table_sql();
+    auto unchosen = registration.check_order_is_chosen(described.table, described.catalog);
+    if (unchosen.empty() || denied > 0 || !exam.live().workers.empty()) return;
+    unchosen.front().severity = preflight::Severity::warning;
+    add_startup_findings(exam, "order_not_chosen", unchosen);
 }
 
 void check_workers(Examination& exam) {

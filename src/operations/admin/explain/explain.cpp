@@ -567,7 +567,7 @@ void FactGatherer::read_row(const JobTables& tables) {
 
 void FactGatherer::read_workflow(const JobTables& tables) {
     const JobState state = facts_.job ? facts_.job->state : JobState::done;
-    if (state != JobState::waiting && !is_finished(state)) return;
+    if (!is_queued(state) && !is_finished(state)) return;
     WorkflowReader reader(tables);
     if (!reader.is_available()) return;
     const auto job = rowq::to_string(facts_.id);
@@ -576,9 +576,14 @@ void FactGatherer::read_workflow(const JobTables& tables) {
         if (node.promise && node.ended) facts_.result = reader.store().result_of(*node.promise);
         return;
     }
-    facts_.waits = reader.waits_of(job);
-    for (const auto& row : reader.rows().jobs({job}))
-        facts_.died_with_parent = row.second.state == lifecycle::State::failed_by_dependency;
+    if (state == JobState::waiting || is_finished(state)) facts_.waits = reader.waits_of(job);
+    const auto rows = reader.rows().jobs({job});
+    for (const auto& [key, row] : rows) {
+        facts_.died_with_parent = row.state == lifecycle::State::failed_by_dependency;
+        if (is_queued(state) && row.marker.is_overdue(facts_.now) &&
+            reader.rows().started(rows).empty())
+            facts_.missed_deadline = row.marker.expires_at;
+    }
     if (state == JobState::waiting && facts_.waits->empty()) read_row(tables); // it may have woken
 }
 

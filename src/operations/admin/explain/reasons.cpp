@@ -20,6 +20,7 @@ std::vector<Reason> decide_reasons(const JobFacts& facts) {
         add_read_only(at, reasons);
         return reasons;
     }
+    add_missed_deadline(at, reasons);
     add_unavailable_destination(at, reasons);
     // A head that is merely due waits for the same things as this job, so those come first.
     const bool head_is_due = facts.fifo_head && facts.fifo_head->job.state == JobState::due;

@@ -57,6 +57,7 @@ void add_row_lock(const Situation& at, Reasons& reasons);
 void add_key_lock(const Situation& at, Reasons& reasons);
 
 // In wait_reasons.cpp.
+void add_missed_deadline(const Situation& at, Reasons& reasons);
 void add_waits(const Situation& at, Reasons& reasons);
 void add_failed_parents(const Situation& at, Reasons& reasons);
 void add_delay(const Situation& at, Reasons& reasons);

@@ -69,6 +69,17 @@ void add_wait(const Situation& at, Reasons& reasons, const JobWait& wait) {
 
 } // namespace
 
+void add_missed_deadline(const Situation& at, Reasons& reasons) {
+    if (!at.facts.missed_deadline) return;
+    reasons.push_back(
+        {"past_deadline",
+         "The job's deadline has passed, so a worker will expire it instead of starting it.",
+         fmt::format(
+             "To run it after all, use {} once it has expired.",
+             at.command("redrive", at.facts.id)),
+         {{"deadline", time_in_seconds(*at.facts.missed_deadline)}}});
+}
+
 void add_waits(const Situation& at, Reasons& reasons) {
     if (at.job().state != JobState::waiting) return;
     if (!at.facts.waits)
@@ -95,7 +106,7 @@ void add_waits(const Situation& at, Reasons& reasons) {
     reasons.push_back(
         {"waiting_for_worker",
          "The job's wait has ended, and a worker of its table has yet to notice.",
-         "If this lasts, start a worker that is newer than 0.9, and read its log.",
+         "If this lasts, start a worker and read its log.",
          {{std::string(to_string(target.type)), target.name}, {"state", target.state}}});
 }
 
@@ -116,7 +127,7 @@ void add_failed_parents(const Situation& at, Reasons& reasons) {
         if (is_job &&
             (parent.state == "dead" || parent.state == "cancelled" || parent.state == "expired"))
             reason.fix = fmt::format(
-                "Find the cause with {}. Then {} revives this job too.",
+                "Find the cause with {}. Unless that job has been deleted, {} revives this one too.",
                 at.command("explain", parent.name), at.command("redrive", parent.name));
         else if (parent.state == "failed")
             reason.fix = fmt::format(

@@ -62,8 +62,10 @@ struct Expected {
         const bool had_ended = lifecycle::has_ended(state);
         state = lifecycle::find(state, event)->to.value_or(state);
         has_started |= event == Event::claim || event == Event::redrive;
-        has_failed = event != Event::redrive &&
-                     (has_failed || event == Event::retry || event == Event::retry_later);
+        // This test releases a job by dropping its delivery, which uses an attempt.
+        has_failed =
+            event != Event::redrive && (has_failed || event == Event::retry ||
+                                        event == Event::retry_later || event == Event::release);
         has_wait = event != Event::wake && (has_wait || event == Event::wait);
         awaits_parent &= has_wait;
         parent_has_failed = event != Event::dependency_revived &&

@@ -633,6 +633,11 @@ TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
     EXPECT_EQ(follow("backs off"), PushOutcome::duplicate);
     publisher->push_unique("may expire", "", {.push = {.expires = 1h}});
     EXPECT_EQ(follow("may expire"), PushOutcome::deferred);
+    const auto parent =
+        publisher->push_unique("pair", "", {.push = {.keep_result = 1h, .expires = 1h}}).id;
+    publisher->push_unique(
+        "pair", "", {.on_conflict = OnConflict::follow, .push = {.after = {parent}}});
+    EXPECT_EQ(follow("pair"), PushOutcome::duplicate) << "it would overtake the deferred job";
 }
 
 TEST_P(WorkflowsOnLeases, a_member_that_is_replaced_after_a_failed_run_leaves_its_group) {

@@ -242,9 +242,12 @@ std::optional<ConcurrentIndex> concurrent_index(
 bool never_ordered_keys(const TableSpec& table, const Catalog& catalog) {
     constexpr std::array<std::string_view, 5> layout{
         "queue", "kind", "partition_key", "priority", "retry_after"};
-    const auto name_of = [](const CatalogColumn& column) { return std::string_view(column.name); };
+    const auto has_name = [](const CatalogColumn& column, auto name) {
+        return column.name == name;
+    };
+    const auto end = catalog.columns.end();
     return table.column(Role::partition_key) == "partition_key" && is_standard_table(catalog) &&
-           !std::ranges::search(catalog.columns, layout, {}, name_of).empty();
+           std::search(catalog.columns.begin(), end, layout.begin(), layout.end(), has_name) != end;
 }
 
 } // namespace rowq::detail::sql

@@ -104,7 +104,7 @@ struct Settlement {
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
     // Replaces the statements of a drop. Like them, it must change the row only under this claim.
     std::shared_ptr<const sql::Statement> change = {};
-    Effects effects = {}; // only for a settlement that ends or parks the job
+    Effects effects = {}; // only for a settlement that ends or suspends the job
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.

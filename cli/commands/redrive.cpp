@@ -70,7 +70,9 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const AdminSession session(globals, {jobs.dead_letter});
     const auto table = session.admin.info();
     auto filter = jobs.filter();
-    if (!jobs.dead_letter.empty() && table.has_queues && !jobs.fingerprint)
+    // Cancelled and expired jobs stay in their own queue.
+    if (!jobs.dead_letter.empty() && table.has_queues && !jobs.fingerprint &&
+        filter.state.value_or(JobState::dead) == JobState::dead)
         filter.queue = jobs.dead_letter;
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.redrive(filter, options, command.to);

@@ -38,6 +38,7 @@ void WorkObserver::on(const Event& event) noexcept try {
 }
 
 void WorkObserver::count(const Event& event) noexcept {
+    if (event.kind == Event::Kind::expired) ++expired_;
     if (event.kind != Event::Kind::settled || !event.outcome) return;
     switch (event.outcome->kind()) {
     case Outcome::Kind::ack: ++done_; break;
@@ -90,8 +91,9 @@ void WorkObserver::check_output() const {
 
 std::string WorkObserver::summary() const {
     return fmt::format(
-        "{} done, {} dropped, {} retried, {} dead", done_.load(), dropped_.load(), retried_.load(),
-        dead_.load());
+        "{} done, {} dropped, {} retried, {} dead{}", done_.load(), dropped_.load(),
+        retried_.load(), dead_.load(),
+        expired_ > 0 ? fmt::format(", {} expired", expired_.load()) : "");
 }
 
 } // namespace rowq::cli

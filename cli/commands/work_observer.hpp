@@ -52,7 +52,7 @@ private:
     std::exception_ptr output_error_; // guarded by mutex_
     bool discards_events_ = false;    // guarded by mutex_
     std::atomic<bool> stopping_{false};
-    std::atomic<std::size_t> done_{0}, dropped_{0}, retried_{0}, dead_{0};
+    std::atomic<std::size_t> done_{0}, dropped_{0}, retried_{0}, dead_{0}, expired_{0};
 };
 
 } // namespace rowq::cli

@@ -52,6 +52,7 @@ struct Expected {
         case Event::dependency_revived: return parent_has_failed;
         case Event::replace: return has_key() && !is_ignored_by_pushes;
         case Event::replace_member: return shape == Shape::member && changes(event);
+        case Event::absorb: return has_key() && !is_ignored_by_pushes && changes(event);
         default: return event == Event::claim || event > Event::die || changes(event);
         }
     }
@@ -61,7 +62,7 @@ struct Expected {
         if (!changes(event)) return;
         const bool had_ended = lifecycle::has_ended(state);
         state = lifecycle::find(state, event)->to.value_or(state);
-        has_started |= event == Event::claim || event == Event::redrive;
+        has_started |= event == Event::claim || event == Event::redrive || event == Event::absorb;
         // This test releases a job by dropping its delivery, which uses an attempt.
         has_failed =
             event != Event::redrive && (has_failed || event == Event::retry ||
@@ -290,6 +291,9 @@ private:
             if (event == Event::replace_member) how.push.group = trial.name;
             return void(publisher("q").push_unique(trial.name, "", how));
         }
+        case Event::absorb:
+            return void(
+                publisher("q").push_unique(trial.name, "", {.on_conflict = OnConflict::follow}));
         case Event::prune:
             for (const auto state : lifecycle::unclaimed_states_for(event))
                 admin_->purge(0s, {.state = state, .ids = {trial.id}});

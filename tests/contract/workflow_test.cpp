@@ -770,11 +770,24 @@ TEST_P(Expiry, renews_the_wakeup_of_a_distant_deadline_only_while_it_is_needed) 
     EXPECT_EQ(rows("rowq_wakeups"), 1);
 }
 
+TEST_P(Expiry, is_lifted_from_a_deferred_job_that_stands_in_for_a_follow) {
+    publisher->push_unique("k", "first", {.push = {.after = {push("parent")}}});
+    const auto deferred = publisher->push_unique(
+        "k", "second",
+        {.on_conflict = OnConflict::follow, .push = {.keep_result = 1h, .expires = 1h}});
+    ASSERT_EQ(publisher->push_unique("k", "", {.on_conflict = OnConflict::follow}).id, deferred.id);
+    pass_deadlines();
+    work_on_graphs();
+    EXPECT_EQ(value_of(deferred.id), "second");
+}
+
 TEST_P(Expiry, of_a_kind_counts_from_the_due_time) {
     const auto long_ago = Clock().now() - 2h;
     const auto late = push("", {.kind = "code", .due_at = long_ago});
     const std::vector others{
-        push("", {.kind = "code"}), push("", {.kind = "invoice", .due_at = long_ago})};
+        push("", {.kind = "code"}), push("", {.kind = "invoice", .due_at = long_ago}),
+        push("retried", {.kind = "code", .due_at = long_ago})};
+    session().run("UPDATE jobs SET attempt = 2 WHERE payload = 'retried'");
     Kinds kinds;
     kinds.add("code", [](Text) {}).expires(1h);
     kinds.add("invoice", [](Text) {});

@@ -53,7 +53,7 @@ private:
         db::Transaction& in, const Jobs& jobs);
     bool insert(db::Transaction& in, std::span<const Inserts::KeyedRow> rows, bool may_finish);
     [[nodiscard]] bool writes_after_insert() const {
-        return has_window_ || transaction_.effects != nullptr || !effects_of_replacements_.empty();
+        return has_window_ || transaction_.effects != nullptr || !effects_on_existing_.empty();
     }
     [[nodiscard]] bool lost_race(const Error& error) {
         return !can_.on_conflict && error.cause() == ErrorCause::duplicate &&
@@ -72,7 +72,7 @@ private:
     const bool has_window_ = options_.window.count() > 0;
     std::map<std::string_view, Entry> entries_;
     std::optional<ExistingJobs> existing_;
-    claim::Effects effects_of_replacements_;
+    claim::Effects effects_on_existing_;
     int lost_races_ = 0;
 };
 
@@ -147,7 +147,7 @@ std::optional<PushResult> UniquePush::try_single_insert() {
 
 db::Results UniquePush::work(db::Transaction& in) {
     entries_.clear();
-    effects_of_replacements_.clear();
+    effects_on_existing_.clear();
     auto& existing =
         existing_.emplace(database_, table_, transaction_, inserts_, options_.on_conflict);
     for (std::size_t i = 0; i < keys_.size(); ++i) {
@@ -189,7 +189,7 @@ db::Results UniquePush::work(db::Transaction& in) {
 }
 
 claim::Effects UniquePush::effects(db::Transaction& in) const {
-    auto all = effects_of_replacements_;
+    auto all = effects_on_existing_;
     if (transaction_.effects == nullptr) return all;
     std::vector<PushEffects::Job> inserted;
     std::vector<Id> kept;
@@ -247,7 +247,7 @@ bool UniquePush::expects_new_keys(db::Transaction& in) const {
 std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, const Jobs& jobs) {
     std::vector<db::Call> changes;
     std::vector<Inserts::KeyedRow> rows;
-    std::map<lifecycle::Event, std::vector<control::StoredJob>> replaced;
+    std::map<lifecycle::Event, std::vector<control::StoredJob>> changed;
     const auto group = inserts_.settings.front().options.group.value_or("");
     auto next = jobs.begin(); // sorted like the entries
     for (auto& [key, entry] : entries_) {
@@ -260,12 +260,15 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
         for (const auto* job : decision.replaced) {
             changes.push_back(query::bind(table_.jobs.remove, {.id = job->id}));
             // The event has the same effects in all queued states.
-            replaced[lifecycle::replacement_of(job->marker, group)].push_back(
+            changed[lifecycle::replacement_of(job->marker, group)].push_back(
                 {job->id, lifecycle::State::due, queue_, job->marker, job->marker.has_parents});
             entry.outcome = PushOutcome::replaced;
         }
-        if (decision.kept != nullptr) {
-            entry.id = decision.kept->id;
+        if (const auto* kept = decision.kept) {
+            if (!keeps_ && kept->marker.expires_at && !inserts_.settings.front().options.expires)
+                changed[lifecycle::Event::absorb].push_back(
+                    {kept->id, lifecycle::State::deferred, queue_, kept->marker});
+            entry.id = kept->id;
             entry.outcome = PushOutcome::duplicate;
             continue;
         }
@@ -277,10 +280,10 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
         const std::array calls{query::bind(select, {})};
         return existing_->read_latest(in, calls).front();
     };
-    for (const auto& [event, its_jobs] : replaced)
+    for (const auto& [event, its_jobs] : changed)
         std::ranges::move(
             transaction_.transition_effects(event, its_jobs, inspect),
-            std::back_inserter(effects_of_replacements_));
+            std::back_inserter(effects_on_existing_));
     if (!changes.empty()) in.run(changes);
     std::ranges::sort(rows, {}, &Inserts::KeyedRow::index);
     return rows;

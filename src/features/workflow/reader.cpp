@@ -83,7 +83,8 @@ std::optional<Promise> Reader::corrected(const Promise& promise, const StoredJob
         return std::nullopt;
     wanted.value.reset();
     if (job == nullptr) {
-        wanted.value = "its row was deleted, or a worker that keeps no results has finished it";
+        wanted.value.emplace(
+            "its row was deleted, or a worker that keeps no results has finished it");
     } else if (wanted.state == ResultState::pending) {
         // A dead letter looks unfinished, and so does a dead job if the description omits its mark.
         const bool may_be_dead = promise.note.empty() ? !store_.described().has_dead_state() &&

@@ -50,10 +50,12 @@ void require_deadlines(Store& store) {
             "`expires` counts from a job's due time: describe a due_at or created_at column");
 }
 
-// A job's own deadline takes precedence.
+// A job's own deadline takes precedence. A worker without this setting stores no starts, so an earlier
+// attempt counts as one. A lease that has expired does not, because the job may only have been prefetched.
 void add_deadline_of_kind(
     const consume::JobPolicy& policy, const Content& job, std::optional<Marker>& marker) {
-    if (!policy.expires || !job.due_at) return;
+    const int settled_attempts = job.attempt - (job.lease_expired ? 2 : 1);
+    if (!policy.expires || !job.due_at || settled_attempts > 0) return;
     if (!marker) marker.emplace();
     if (!marker->expires_at) marker->expires_at = *job.due_at + *policy.expires;
 }

@@ -52,6 +52,7 @@ std::vector<Transition> make_transitions() {
         {E::replace,        queued,     deleted, deletion},
         {E::replace_member, queued,     deleted,
             {.result = R::deleted, .rechecks_waits = true, .leaves_job_group = true}},
+        {E::absorb,         {deferred}, std::nullopt, {.lifts_deadline = true}},
         // Deleting a job that has ended does not change its result.
         {E::remove,      failed,     deleted, {.rechecks_waits = true}},
         {E::prune,       failed,     deleted, {.rechecks_waits = true}},
@@ -133,6 +134,7 @@ std::string_view name_of(Event event) noexcept {
         "redrive",
         "replace",
         "replace_member",
+        "absorb",
         "prune"};
     static_assert(names.size() == static_cast<std::size_t>(Event::prune) + 1);
     return names[static_cast<std::size_t>(event)];

@@ -63,7 +63,8 @@ enum class Event : std::uint8_t {
     // A unique push deletes the job. For replace_member, the new job is in the same job group.
     replace,
     replace_member,
-    prune, // retention or a purge deletes it
+    absorb, // it stands in for a `follow` push that has no deadline
+    prune,  // retention or a purge deletes it
 };
 
 // What changes outside the job's row, in the same transaction. A unique key is in the row; see has_ended().

@@ -133,18 +133,18 @@ TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
 
 // Older versions refuse a claim strategy that they cannot parse.
 TEST_P(TableVersions, init_and_migrate_shut_out_old_workers) {
-    using Claims = std::vector<std::string>;
+    using ClaimNames = std::vector<std::string>;
     auto owner = broker();
     create_old_table(owner, false);
     init_standard_table(owner);
-    EXPECT_EQ(stored_claims(), Claims{"lease+format-2"});
+    EXPECT_EQ(stored_claims(), ClaimNames{"lease+format-2"});
     session().run("UPDATE rowq_tables SET claim = 'lease+unique-keys'");
     EXPECT_EQ(find_registration(owner, "rowq_jobs"), Registration{"lease"});
     migrate(owner, {.table = "jobs"});
-    EXPECT_EQ(stored_claims(), (Claims{"+format-2", "lease+format-2"}));
+    EXPECT_EQ(stored_claims(), (ClaimNames{"+format-2", "lease+format-2"}));
     EXPECT_FALSE(find_registration(owner, "jobs"));
     register_table(owner, jobs());
-    EXPECT_EQ(stored_claims(), Claims(2, "lease+format-2"));
+    EXPECT_EQ(stored_claims(), ClaimNames(2, "lease+format-2"));
 }
 
 TEST_P(TableVersions, a_worker_does_not_start_beside_an_old_one) {

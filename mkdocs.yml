@@ -70,6 +70,7 @@ nav:
           - Return results: docs/workflows/results.md
           - Run jobs after others: docs/workflows/dependencies.md
           - Resume with durable steps: docs/workflows/steps.md
+          - Retry, compensate and repair: docs/workflows/failures.md
       - Relay an outbox: docs/relays/outbox.md
       - Share capacity:
           - Share workers between queues: docs/share-capacity/worker-pools.md

@@ -62,6 +62,7 @@ json graph_json(const WorkflowGraph& graph) {
 
 json wait_json(const JobWait& wait) {
     json object{{"target", node_json(wait.target)}, {"ended", wait.ended}, {"failed", wait.failed}};
+    if (wait.suffices) object["suffices"] = true;
     if (wait.deadline) object["deadline"] = time_text(*wait.deadline);
     return object;
 }
@@ -74,6 +75,8 @@ json step_json(const StepInfo& step) {
         {"recorded_at", time_text(step.recorded_at)}};
     if (step.value) object["value"] = value_text(*step.value);
     if (step.value_truncated) object["value_truncated"] = true;
+    if (step.use > 1) object["use"] = step.use;
+    if (step.handled) object["handled"] = true;
     if (step.deadline) object["deadline"] = time_text(*step.deadline);
     return object;
 }
@@ -238,7 +241,7 @@ json AdminJson::of(const GroupDetails& details) {
     return object;
 }
 
-json AdminJson::of(const GroupCancellation& result) {
+json AdminJson::of(const CancelCounts& result) {
     return {{"cancelled", result.cancelled}, {"requested", result.requested}};
 }
 

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] nlohmann::json of(const JobWorkflow& workflow) const;
     [[nodiscard]] static nlohmann::json of(const GroupStatus& group);
     [[nodiscard]] static nlohmann::json of(const GroupDetails& details);
-    [[nodiscard]] static nlohmann::json of(const GroupCancellation& result);
+    [[nodiscard]] static nlohmann::json of(const CancelCounts& result);
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);
     [[nodiscard]] static nlohmann::json of(const Activity& activity);

@@ -103,8 +103,8 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
         }
     };
     add_group(
-        "Run jobs", {add_init, add_push, add_work, add_relay, add_result, add_event, add_job_group,
-                     add_schedule});
+        "Run jobs", {add_init, add_push, add_work, add_relay, add_result, add_event, add_signal,
+                     add_job_group, add_schedule});
     add_group("Inside a job", {add_step, add_job});
     add_group(
         "Inspect",

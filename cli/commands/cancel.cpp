@@ -18,7 +18,7 @@ namespace rowq::cli {
 namespace {
 
 struct CancelCommand {
-    bool deletes = false;
+    bool deletes = false, with_children = false;
     JobSelection jobs;
     BulkRun bulk;
     std::string wait = "3s";
@@ -80,10 +80,35 @@ void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, co
     if (!failures.empty()) throw std::runtime_error(fmt::format("{}", fmt::join(failures, "; ")));
 }
 
+void cancel_with_children(
+    const GlobalOptions& globals, const CancelCommand& command, const Admin& admin) {
+    for (const auto& id : command.jobs.distinct_ids()) {
+        const auto counts =
+            admin.cancel_with_children(id, parse_duration("--timeout", command.wait));
+        if (globals.json)
+            print_json(
+                {{"id", AdminJson().id(id)},
+                 {"cancelled", counts.cancelled},
+                 {"requested", counts.requested}});
+        else if (!globals.quiet)
+            print_line(printable(fmt::format(
+                "job {} and its children: {} cancelled", to_string(id), counts.cancelled)));
+        flush_output();
+        if (counts.requested > 0)
+            print_note(
+                globals,
+                fmt::format(
+                    "{} jobs are still running or locked, and will not start again; repeat the command for "
+                    "any children that they push meanwhile",
+                    counts.requested));
+    }
+}
+
 void run(const GlobalOptions& globals, const CancelCommand& command) {
     command.jobs.require_any();
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
     const AdminSession session(globals, {command.jobs.dead_letter});
+    if (command.with_children) return cancel_with_children(globals, command, session.admin);
     if (!command.jobs.ids.empty()) return cancel_by_id(globals, command, session.admin);
     const auto filter = command.jobs.filter();
     command.bulk.run(
@@ -104,6 +129,12 @@ void add_cancel_options(
     command->jobs.add_ids(app);
     app.add_option(
         "--timeout", command->wait, "With ids: how long to wait for a running job. Default: 3s");
+    if (!deletes)
+        app.add_flag(
+               "--with-children", command->with_children,
+               "Also cancel the jobs and job groups that it has pushed or awaits")
+            ->needs("ids")
+            ->excludes("--dry-run");
     app.callback([&globals, command] { run(globals, *command); });
 }
 

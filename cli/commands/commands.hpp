@@ -32,6 +32,7 @@ void add_ui(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
 void add_result(CLI::App& app, const GlobalOptions& globals);
 void add_event(CLI::App& app, const GlobalOptions& globals);
+void add_signal(CLI::App& app, const GlobalOptions& globals);
 void add_step(CLI::App& app, const GlobalOptions& globals);
 void add_job(CLI::App& app, const GlobalOptions& globals);
 void add_schedule(CLI::App& app, const GlobalOptions& globals);

@@ -114,6 +114,12 @@ public:
                               result.requested));
     }
 
+    void remove() const {
+        for (const auto& id : arguments_.jobs.distinct_ids())
+            session_.admin.remove_from_group(name_, id);
+        report(client_.group(name_));
+    }
+
     void wait() const {
         constexpr std::chrono::milliseconds for_ever = std::chrono::years(100);
         const auto& timeout = arguments_.timeout;
@@ -178,6 +184,10 @@ void add_job_group(CLI::App& app, const GlobalOptions& globals) {
     add("cancel", "Cancel a group and its unfinished members", &GroupCommand::cancel)
         ->add_option(
             "--timeout", arguments->wait, "How long to wait for running members. Default: 3s");
+    add("remove", "Take members out of a group, so that it can succeed without them",
+        &GroupCommand::remove)
+        ->add_option("ids", arguments->jobs.ids, "The members' ids")
+        ->required();
     add("wait", "Wait until a group is complete; exit with 65 if it has failed",
         &GroupCommand::wait)
         ->add_option(

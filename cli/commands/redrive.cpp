@@ -1,10 +1,15 @@
 // rowq redrive: makes dead jobs due again.
+#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
 
+#include <rowq/text.hpp>
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -14,7 +19,7 @@ namespace {
 
 struct RedriveCommand {
     JobSelection jobs;
-    std::optional<std::string> to;
+    std::optional<std::string> to, from_step;
     BulkRun bulk;
 };
 
@@ -62,12 +67,30 @@ void report_skipped_jobs(
     }
 }
 
+void redrive_from_step(
+    const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin) {
+    const bool dry_run = command.bulk.dry_run;
+    for (const auto& id : command.jobs.distinct_ids()) {
+        const auto forgotten = admin.redrive_from_step(id, command.from_step.value(), dry_run);
+        if (globals.json)
+            print_json(
+                {{"id", AdminJson().id(id)}, {"forgotten", forgotten}, {"dry_run", dry_run}});
+        else if (!globals.quiet)
+            print_line(printable(on_one_line(fmt::format(
+                "job {} {}: {}", to_string(id),
+                dry_run ? "would forget" : "was redriven, and has forgotten",
+                fmt::join(forgotten, ", ")))));
+        flush_output();
+    }
+}
+
 void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const JobSelection& jobs = command.jobs;
     const auto description = describe(globals);
     static_cast<void>(resolve_queue(description, jobs.queue));
     check_source_and_destination(command, description);
     const AdminSession session(globals, {jobs.dead_letter});
+    if (command.from_step) return redrive_from_step(globals, command, session.admin);
     const auto table = session.admin.info();
     auto filter = jobs.filter();
     // Cancelled and expired jobs stay in their own queue.
@@ -97,12 +120,19 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
     redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
                     "  rowq redrive --dead-letter failed --to default");
     command->jobs.add_filters(*redrive, {"dead", "cancelled", "expired"});
+    const auto filters =
+        redrive->get_options([](CLI::Option* one) { return one->get_expected_min() > 0; });
     command->jobs.add_dead_letter(*redrive)->excludes("--queue");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");
     command->bulk.add_options(*redrive);
     redrive->add_option("ids", command->jobs.ids, "The ids of the jobs. Default: all dead jobs")
         ->excludes("--limit");
+    auto* from_step = redrive->add_option(
+        "--from-step", command->from_step,
+        "Run this step, and all after it, again. NAME#3 is the third use of a name");
+    from_step->needs("ids")->excludes("--to");
+    for (auto* filter : filters) from_step->excludes(filter);
     redrive->callback([&globals, command] { run(globals, *command); });
 }
 

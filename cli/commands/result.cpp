@@ -1,4 +1,4 @@
-// rowq result prints what jobs have returned, and rowq event sends them what they wait for.
+// rowq result prints what jobs have returned, and rowq event and rowq signal send them what they wait for.
 #include "commands/result.hpp"
 
 #include "commands/commands.hpp"
@@ -23,21 +23,20 @@ struct EventCommand {
     std::string keep;
 };
 
-std::string read_event_value() {
+std::string read_value_to_send() {
     std::string value(max_value_bytes + 1, '\0');
     value.resize(std::fread(value.data(), 1, value.size(), stdin));
     if (std::ferror(stdin) != 0)
         throw std::runtime_error("standard input cannot be read: nothing was sent");
     if (value.size() > max_value_bytes)
-        throw UsageError(
-            "the event's value exceeds 1 MiB: store it elsewhere, and send its location");
+        throw UsageError("the value exceeds 1 MiB: store it elsewhere, and send its location");
     return value;
 }
 
 void run(const GlobalOptions& globals, const EventCommand& command) {
-    std::chrono::milliseconds keep = WorkflowClient::default_keep_event;
+    std::optional<std::chrono::milliseconds> keep;
     if (!command.keep.empty()) keep = parse_duration("--keep", command.keep);
-    const auto value = command.value == "-" ? read_event_value() : command.value;
+    const auto value = command.value == "-" ? read_value_to_send() : command.value;
     Broker broker(without_file_creation(globals.db), broker_options(globals).clock(database_clock));
     const WorkflowClient client(broker, describe(globals));
     bool sent = false;
@@ -46,6 +45,22 @@ void run(const GlobalOptions& globals, const EventCommand& command) {
         print_json({{"name", command.name}, {"sent", sent}});
     else if (!globals.quiet)
         print_line(sent ? "sent" : "sent before; the first value stays");
+    flush_output();
+}
+
+struct SignalCommand {
+    std::string job, name, value;
+};
+
+void run(const GlobalOptions& globals, const SignalCommand& command) {
+    const auto value = command.value == "-" ? read_value_to_send() : command.value;
+    Broker broker(without_file_creation(globals.db), broker_options(globals).clock(database_clock));
+    const WorkflowClient client(broker, describe(globals));
+    blame_arguments([&] { client.send_signal(command.job, command.name, value); });
+    if (globals.json)
+        print_json({{"name", command.name}, {"sent", true}});
+    else if (!globals.quiet)
+        print_line("sent");
     flush_output();
 }
 
@@ -103,8 +118,21 @@ void add_event(CLI::App& app, const GlobalOptions& globals) {
     send->add_option(
         "VALUE", command->value, "Up to 1 MiB; - reads standard input. Default: empty");
     send->add_option(
-        "--keep", command->keep, "How long it stays for jobs that have yet to wait. Default: 7d");
+        "--keep", command->keep,
+        "How long it stays. Default: 7d, and while jobs pushed by then may run");
     send->callback([&globals, command] { run(globals, *command); });
+}
+
+void add_signal(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<SignalCommand>();
+    auto* signal = app.add_subcommand("signal", "Send a message to one job");
+    signal->footer("Signals queue in order, are consumed once, and last as long as their job.\n"
+                   "Example:\n  rowq signal 17 review approved");
+    signal->add_option("ID", command->job, "The job's id")->required();
+    signal->add_option("NAME", command->name, "The signal's name")->required();
+    signal->add_option(
+        "VALUE", command->value, "Up to 1 MiB; - reads standard input. Default: empty");
+    signal->callback([&globals, command] { run(globals, *command); });
 }
 
 } // namespace rowq::cli

@@ -1,11 +1,13 @@
 // rowq step and rowq job: what the script of a running job asks of its worker.
 #include "commands/commands.hpp"
 #include "exec/call_channel.hpp"
+#include "exec/script_branch.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spawn.h>
 #include <sys/wait.h>
 
@@ -71,19 +73,29 @@ CommandOutput ask_worker(Words call, const Words& step_command = {}) {
     const char* const name = std::getenv(worker_socket_variable);
     const char* const secret = std::getenv(job_secret_variable);
     const char* const step = std::getenv(step_variable);
+    const std::string enclosing_step = step != nullptr ? step : "";
     if (name == nullptr || secret == nullptr)
         throw UsageError(fmt::format(
             R"(this works only in a command that "rowq work" runs for a job, and needs its {} and {})",
             worker_socket_variable, job_secret_variable));
     const auto channel = CallChannel::connect_to(name);
-    call.insert(call.begin(), {secret, step != nullptr ? step : ""});
+    if (!step_command.empty()) setenv(step_variable, call.at(1).c_str(), 1);
+    const auto branch = branch_of_this_process();
+    // Only `wait -n` has a use for that, and rowq could not replay which process has ended first.
+    if (branch.background_process == getpid() && call.front().starts_with("wait-for-"))
+        call = {
+            "mistake",
+            "a wait cannot run alone in the background: use \"rowq job wait-for-any\" for the first of several, "
+            "or wait for one after the other"};
+    call.insert(
+        call.begin(), {secret, enclosing_step, std::to_string(branch.background_process),
+                       branch.has_siblings ? "1" : ""});
     channel.send(call);
     auto reply = channel.receive(SIZE_MAX);
-    if (reply.empty() && !step_command.empty()) {
-        setenv(step_variable, call.back().c_str(), 1);
+    while (reply.empty() && !step_command.empty()) {
         auto output = run_step_command(step_command);
-        if (output.status != 0) return output;
-        channel.send({std::move(output.out)});
+        static_cast<void>(CommandOutput{.err = output.err}.print());
+        channel.send({std::to_string(output.status), std::move(output.out)});
         reply = channel.receive(SIZE_MAX);
     }
     return {std::stoi(reply.at(0)), std::move(reply.at(1)), std::move(reply.at(2))};
@@ -104,13 +116,22 @@ double parse_progress(std::string_view text) {
     return *total > 0 ? *done / *total : 1;
 }
 
+// The worker checks these, because a script would take a usage error for the failure of its step.
+struct StepCommand {
+    std::string name, max_attempts = "1", backoff = "1s..1h";
+    std::optional<std::string> arguments;
+    Words words;
+};
+
 struct JobCall {
     std::string name, duration, fraction, message;
-    Words ids;
+    std::string timeout = "never";
+    Words ids, events, signals;
     bool raw = false;
 };
 
-void add_job_waits(CLI::App& job, const std::shared_ptr<JobCall>& call) {
+void add_job_waits(
+    CLI::App& job, const std::shared_ptr<JobCall>& call, const GlobalOptions& globals) {
     auto* sleep = job.add_subcommand("sleep", "Wait for a time, without holding a worker");
     sleep->footer("Example:\n  rowq job sleep trial-period 14d");
     sleep->add_option("NAME", call->name, "A name for this sleep, as for a step")->required();
@@ -118,16 +139,40 @@ void add_job_waits(CLI::App& job, const std::shared_ptr<JobCall>& call) {
         ->required();
     sleep->callback([call] { exit_with(ask_worker({"sleep", call->name, call->duration})); });
 
-    auto* event = job.add_subcommand("wait-for-event", "Wait for an event, and print its value");
-    event->footer(
-        "Example:\n  rowq job wait-for-event \"approved:$ROWQ_ID\" --timeout 3d || exit 65");
-    event->add_option("NAME", call->name, "The event's name")->required();
-    event->add_option("--timeout", call->duration, "Exit with 75 after this time. Default: never");
-    event->callback([call, event] {
-        Words words{"wait-for-event", call->name};
-        if (event->count("--timeout") > 0) words.push_back(call->duration);
-        exit_with(ask_worker(words));
-    });
+    const auto add_wait = [&](const char* verb, const char* about, const char* name_help) {
+        auto* wait = job.add_subcommand(verb, about);
+        wait->add_option("NAME", call->name, name_help)->required();
+        wait->add_option(
+            "--timeout", call->timeout, "Exit with 75 after this time. Default: never");
+        wait->callback([&globals, call, verb] {
+            Words words{verb, call->name, call->timeout, globals.json ? "json" : ""};
+            for (const auto& one : call->events) words.insert(words.end(), {"event", one});
+            for (const auto& one : call->signals) words.insert(words.end(), {"signal", one});
+            for (const auto& one : call->ids) words.insert(words.end(), {"job", one});
+            exit_with(ask_worker(words));
+        });
+        return wait;
+    };
+    add_wait("wait-for-event", "Wait for an event, and print its value", "The event's name")
+        ->footer(
+            "Example:\n  rowq job wait-for-event \"approved:$ROWQ_ID\" --timeout 3d || exit 65");
+    add_wait(
+        "wait-for-signal", "Consume the job's next signal, and print its value",
+        "The signal's name")
+        ->footer("Example:\n  verdict=$(rowq job wait-for-signal review)");
+    auto* any = add_wait(
+        "wait-for-any", "Wait for the first of several events, signals and jobs",
+        "A name for this wait, as for a step");
+    any->footer(
+        "Prints the winner's name or id; --json adds its type and value. If that is a job, the exit\n"
+        "status is that of \"rowq result\".\n"
+        "Example:\n  rowq job wait-for-any verdict --signal approved --signal rejected");
+    any->add_option("--event", call->events, "An event's name. Repeatable")
+        ->allow_extra_args(false);
+    any->add_option("--signal", call->signals, "A signal's name. Repeatable")
+        ->allow_extra_args(false);
+    any->add_option("--job", call->ids, "A job whose result is kept. Repeatable")
+        ->allow_extra_args(false);
 
     auto* group = job.add_subcommand("await-group", "Wait until a job group is complete");
     group->footer("Exits with 65 if a member has failed or the group was cancelled.\n"
@@ -162,17 +207,35 @@ void add_step(CLI::App& app, const GlobalOptions& /*globals*/) {
         "step", "Run a command unless it has succeeded before; prints its output");
     step->footer(
         "The command's standard output is stored, and printed again when the job is retried or resumes.\n"
-        "If the command fails, nothing is stored, and rowq exits with its status.\n"
+        "If the command fails, rowq exits with its status. The job's retry runs it again, unless the script\n"
+        "has gone on to another step or wait. Put the options before NAME.\n"
         "Example:\n  receipt=$(rowq step charge -- ./charge-card \"$order\")");
-    const auto* name =
-        step->add_option("NAME", "The step's name within its job")->type_name("TEXT")->required();
-    const auto words = std::make_shared<Words>();
-    step->add_option("COMMAND", *words, "A program and its arguments, after --")->required();
+    const auto given = std::make_shared<StepCommand>();
+    step->add_option(
+        "--max-attempts", given->max_attempts,
+        "Tries before the script sees a failure; status 65 ends them. Default: 1");
+    step->add_option(
+        "--backoff", given->backoff,
+        "The first and the longest delay between tries. Default: 1s..1h");
+    step->add_option(
+        "--arguments", given->arguments,
+        "What must be the same when the step is replayed. Default: the command's arguments");
+    step->add_option("NAME", given->name, "The step's name within its job")->required();
+    step->add_option("COMMAND", given->words, "A program and its arguments, after --")->required();
     step->positionals_at_end(); // the program's options are never taken for those of rowq
-    step->callback([name, words] {
-        if (!words->empty() && words->front() == "--") words->erase(words->begin());
-        if (words->empty()) throw UsageError("the step needs a command: rowq step NAME -- COMMAND");
-        exit_with(ask_worker({"step", name->results().front()}, *words));
+    step->callback([given] {
+        auto& words = given->words;
+        if (!words.empty() && words.front() == "--") words.erase(words.begin());
+        if (words.empty() || words.front().starts_with("--"))
+            exit_with(
+                ask_worker({"mistake", "write a step as: rowq step [OPTIONS] NAME -- COMMAND"}));
+        // The program is left out, because its path may change with each release.
+        const auto arguments =
+            fmt::format("[{}]", fmt::join(words.begin() + 1, words.end(), std::string(1, '\0')));
+        exit_with(ask_worker(
+            {"step", given->name, given->arguments.value_or(arguments), given->max_attempts,
+             given->backoff},
+            words));
     });
 }
 
@@ -185,7 +248,7 @@ void add_job(CLI::App& app, const GlobalOptions& globals) {
         "Example:\n  rowq job sleep cool-down 10m");
     job->require_subcommand(1);
     const auto call = std::make_shared<JobCall>();
-    add_job_waits(*job, call);
+    add_job_waits(*job, call, globals);
     add_job_results(*job, call, globals);
     auto* progress = job->add_subcommand("progress", "Report how far the job has got");
     progress->footer("Example:\n  rowq job progress 3/12 'resizing images'");

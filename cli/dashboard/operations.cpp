@@ -151,6 +151,23 @@ json cancel_group(const Admin& admin, const json& arguments) {
     return to_api(admin.cancel_group(arguments.at("name").get<std::string>()));
 }
 
+json remove_from_group(const Admin& admin, const json& arguments) {
+    admin.remove_from_group(arguments.at("name").get<std::string>(), id_of(arguments));
+    return {{"count", 1}};
+}
+
+json cancel_with_children(const Admin& admin, const json& arguments) {
+    return to_api(admin.cancel_with_children(id_of(arguments)));
+}
+
+// Returns no names, because redaction may hide them.
+json redrive_from_step(const Admin& admin, const json& arguments) {
+    const auto step = arguments.at("step").get<std::string>();
+    return {
+        {"count", admin.redrive_from_step(id_of(arguments), step, arguments.value("dry_run", false))
+                      .size()}};
+}
+
 json list_errors(const Admin& admin, const json& arguments) {
     constexpr std::size_t max_groups = 200;
     auto groups = admin.error_groups(filter_of(arguments));
@@ -271,6 +288,9 @@ json run_operation(std::string_view id, const Admin& admin, json arguments, Reda
         {"listGroups", list_groups},
         {"getGroup", get_group},
         {"cancelGroup", cancel_group},
+        {"removeFromGroup", remove_from_group},
+        {"cancelJobWithChildren", cancel_with_children},
+        {"redriveJobFromStep", redrive_from_step},
         {"listErrors", list_errors},
         {"listWorkers", list_workers},
         {"runDoctor", run_doctor},

@@ -3,9 +3,9 @@
 // The socket has a random name in the abstract namespace, so it needs no writable folder and a killed
 // worker leaves nothing behind. Anyone can reach such a socket, so both ends check the other's user.
 //
-// A message is a list of byte strings. A call is the job's secret, the enclosing step or "", the
-// call's name and its arguments. Its reply is an exit status, standard output and standard error.
-// For a step that has not finished, the worker first sends an empty list and receives the value.
+// A message is a list of byte strings. A call is the job's secret, the enclosing step or "", the two members of
+// ScriptBranch, the call's name and its arguments. Its reply is an exit status, standard output and standard error.
+// For each attempt of a step, the worker first sends an empty list and receives an exit status and the output.
 #pragma once
 
 #include "file_descriptor.hpp"

@@ -92,7 +92,8 @@ CommandResult run_command(
         const auto state = state_of_process(process);
         const bool runs = state == ProcessState::running;
         // A background process, such as tee, may still be writing the result.
-        if (!runs && (!captured || kill_at || state == ProcessState::failed)) break;
+        const bool has_ended = !runs && (!captured || kill_at || state == ProcessState::failed);
+        if (has_ended && (kill_at || !command.end_calls())) break;
         std::array<pollfd, 2> events{
             {{runs ? ended.get() : -1, POLLIN, 0}, {captured.get(), POLLIN, 0}}};
         poll(events.data(), events.size(), static_cast<int>(check_interval.count()));
@@ -103,6 +104,7 @@ CommandResult run_command(
         end.terminated = end.terminated || should_terminate();
         if (!kill_at && (end.timed_out || end.terminated ||
                          (end.output_too_long && command.needs_all_output))) {
+            command.end_calls(); // a script that traps the signal must start no further step
             signal_session(process, SIGTERM);
             kill_at = now + kill_after;
         }

@@ -39,6 +39,8 @@ struct Command {
     bool needs_all_output =
         false; // terminates a command that prints more, instead of discarding it
     KillSwitch* kill_switch = nullptr; // required
+    // Refuses further calls of `rowq step` and `rowq job`, and returns whether a step still runs. Required.
+    std::function<bool()> end_calls;
 };
 
 // How a command ended.

@@ -229,8 +229,30 @@ public:
     /// stays as it is. Safe to interrupt and repeat. Needs the control tables.
     /// @param wait How long to wait for the members in flight, in total.
     /// @throws Error `not_found` if there is no such group.
-    GroupCancellation cancel_group(
+    CancelCounts cancel_group(
         const std::string& name, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
+    /// Cancels a job as by cancel(), and then its unfinished children and theirs. A *child* is a job, or a member
+    /// of a job group, that the handler has awaited or has pushed in a step with a kept result. A child for which an
+    /// unrelated job is waiting is spared. The job itself may have ended. Safe to interrupt and repeat.
+    /// @param wait How long to wait for the jobs in flight, for each generation.
+    /// @throws Error `not_found` if nothing is known about the job.
+    CancelCounts cancel_with_children(
+        const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
+    /// Takes a member out of its job group, so that the group can succeed without it. Callbacks that have died
+    /// because of it are revived. The job itself stays as it is.
+    /// @throws Error `not_found` if the job is not a member of this group.
+    void remove_from_group(const std::string& name, const Id& member) const;
+
+    /// Redrives a dead or cancelled job, and makes it forget a step or a wait and all that began after its end.
+    /// Those run again. Signals that the later waits have consumed are queued again.
+    /// @param step A StepInfo::name. If it repeats, it means the first use, and "NAME#3" the third.
+    /// @param dry_run Changes nothing.
+    /// @returns The names of what is forgotten, oldest first.
+    /// @throws Error `not_found` if there is no such job or step; `invalid_config` if the job cannot be redriven.
+    std::vector<std::string> redrive_from_step(
+        const Id& id, const std::string& step, bool dry_run = false) const;
 
     /// @name Actions on many jobs
     /// Each changes at most 1,000 jobs per transaction, skips jobs that are running or locked, and

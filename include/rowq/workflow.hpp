@@ -1,5 +1,5 @@
 // A plain job returns nothing, waits for nothing, and starts over after a crash. This header adds
-// results, job groups, events and durable steps. PushOptions has the options that go with them.
+// results, job groups, events, signals and durable steps. PushOptions has the options that go with them.
 #pragma once
 
 #include <rowq/any_table.hpp>
@@ -7,6 +7,7 @@
 #include <rowq/delivery.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/push_options.hpp>
+#include <rowq/step.hpp>
 #include <rowq/tx.hpp>
 
 #include <chrono>
@@ -16,6 +17,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <type_traits>
 #include <vector>
 
@@ -29,7 +31,7 @@ class Run;
 class Store;
 } // namespace detail::workflow
 
-/// The largest result, step value or event value, in bytes.
+/// The largest result, or value of a step, an event or a signal, in bytes.
 inline constexpr std::size_t max_value_bytes = 1U << 20U;
 
 /// Whether and how a job has ended.
@@ -84,28 +86,58 @@ struct GroupStatus {
     }
 };
 
-/// Thrown by a Workflow to leave the handler of a job that has to wait. It is no std::exception.
-/// Catching it is safe: the job waits, whatever outcome its delivery then gets.
-struct ROWQ_API Suspended {};
+/// Something that Workflow::wait_for_any() can wait for.
+struct WaitTarget {
+    /// What `name` refers to.
+    enum class Type : std::uint8_t {
+        event,  ///< see Workflow::wait_for_event()
+        signal, ///< see Workflow::wait_for_signal()
+        job,    ///< see Workflow::await()
+    };
+    Type type = Type::event; ///< what it is
+    std::string name = {};   ///< for a job, its id as text
+
+    /// The sending of an event.
+    [[nodiscard]] static WaitTarget event(std::string_view named) {
+        return {Type::event, std::string(named)};
+    }
+    /// The next signal with this name, which is consumed only if it wins.
+    [[nodiscard]] static WaitTarget signal(std::string_view named) {
+        return {Type::signal, std::string(named)};
+    }
+    /// The end of a job whose result is kept, in whatever way.
+    [[nodiscard]] static WaitTarget job(const Id& id) { return {Type::job, to_string(id)}; }
+};
+
+/// What came first in Workflow::wait_for_any().
+struct Winner {
+    std::size_t index = 0;  ///< its place among the targets
+    WaitTarget target = {}; ///< the event, signal or job
+    std::string value = {}; ///< what was sent or, if the job is done, what it has returned
+    std::optional<JobResult> job = {}; ///< how the job has ended
+};
 
 /// The durable steps and waits of the job that a handler is running.
 ///
-/// After a crash, a failure or a wait, the handler runs again from its start, and each finished step
-/// returns its stored value at once. Steps are found by name, so a new release may add, remove or
-/// reorder them. A name may repeat, as in a loop: each use is then a step of its own, and must
-/// have succeeded before the next. Names of
-/// steps, events and groups are 1 to 200 bytes of UTF-8 without zero bytes.
+/// After a crash, a failure or a wait, the handler runs again from its start. This *replay* sees what the handler
+/// saw before: the values of steps, the answers of waits, and each failure after which it went on to another step
+/// or wait. Steps are found by name, so a new release may add, remove or reorder them. A name may repeat, as in a
+/// loop. Names of steps, events, signals and groups are 1 to 200 bytes of UTF-8 without zero bytes.
 ///
-/// Every function can throw Error: `schema` without the control tables, `invalid_config` for a bad
-/// name, a missing column or a call inside a step, and the errors of the database. Those that wait
-/// throw Suspended, need a `due_at` column, and are not for batch handlers.
+/// Every step and wait can throw Interrupted, and Error: `schema` without the control tables, `invalid_config` for a
+/// bad name, a missing column or a call inside a step, and the errors of the database. Those fail the job even if the
+/// handler catches them. Waits throw Suspended, need a `due_at` column, and are not for batch handlers.
 ///
 /// @par Lifetime
 /// Use it until the delivery is settled. All objects for one delivery share their state.
 /// @par Thread safety
-/// Steps with different names may run on several threads at once.
+/// Steps and waits with different names may run on several threads at once. The job is suspended or settled only
+/// after its running steps have ended.
 class ROWQ_API Workflow {
 public:
+    /// Counted from when the job first got to the wait. At most 100 years. Empty: none.
+    using Timeout = std::optional<std::chrono::milliseconds>;
+
     /// Sends no statement. @throws Error `closed` if the delivery's broker is gone.
     explicit Workflow(const Delivery& delivery);
 
@@ -113,11 +145,13 @@ public:
     ///
     /// @param function Takes nothing or a `Tx&`, and returns void or a type with a DefaultCodec. A
     ///   crash can make it run again, but what it writes and pushes through the Tx commits with its
-    ///   value, and so exactly once. If it throws, nothing is stored.
+    ///   value, and so exactly once.
     /// @returns The stored value. If two workers finish the step, both get that of the first.
-    /// @throws JobFailure with the outcome dead_letter() if the value exceeds max_value_bytes.
+    /// @throws StepFailed if the function throws in its last attempt. If the handler fails because of that, the
+    ///   job's retry runs the step again. JobFailure, and the job dies, if the value exceeds max_value_bytes or
+    ///   StepOptions::arguments have changed.
     template <class F>
-    auto step(std::string_view name, F&& function) const {
+    auto step(std::string_view name, F&& function, const StepOptions& options = {}) const {
         const auto call = [&]([[maybe_unused]] Tx& tx) {
             if constexpr (std::is_invocable_v<F&, Tx&>)
                 return function(tx);
@@ -126,28 +160,32 @@ public:
         };
         using Returned = std::invoke_result_t<decltype(call), Tx&>;
         if constexpr (std::is_void_v<Returned>) {
-            run_step(name, [&](Tx& tx) { return call(tx), std::string(); });
+            run_step(name, options, [&](Tx& tx) { return call(tx), std::string(); });
         } else {
             using T = detail::OwningType<Returned>;
             return T(DefaultCodec<T>{}.decode(
-                run_step(name, [&](Tx& tx) { return detail::encoded_bytes(call(tx)); })));
+                run_step(name, options, [&](Tx& tx) { return detail::encoded_bytes(call(tx)); })));
         }
     }
 
-    /// The first half of step(), for work that is not one function call. Returns the step's value, or
-    /// nothing if the caller has to do the work and then call store_step().
-    [[nodiscard]] std::optional<std::string> find_step(std::string_view name) const;
-    /// The second half of step(). Returns the stored value, which may be another worker's.
-    std::string store_step(std::string_view name, std::string_view value) const;
+    /// Like step(), for work that is not one function call. @throws StepFailed if a failure is replayed.
+    [[nodiscard]] Step begin_step(std::string_view name, const StepOptions& options = {}) const;
 
     /// Waits until `duration`, at most 100 years, has passed since the job first got here.
     void sleep(std::string_view name, std::chrono::milliseconds duration) const;
 
     /// Waits for an event, which may have been sent already; see WorkflowClient::send_event().
-    /// @param timeout Counted from when the job first got here. Default: none.
-    /// @returns The event's value, or nothing after the timeout. Later runs get the same answer.
-    std::optional<std::string> wait_for_event(
-        std::string_view name, std::optional<std::chrono::milliseconds> timeout = {}) const;
+    /// @returns The event's value, or nothing after the timeout.
+    /// @throws JobFailure, and the job dies, if it has received this event before. Use a signal in a loop.
+    std::optional<std::string> wait_for_event(std::string_view name, Timeout timeout = {}) const;
+    /// Consumes the oldest signal with this name, or waits for one; see WorkflowClient::send_signal().
+    /// @returns The signal's value, or nothing after the timeout.
+    std::optional<std::string> wait_for_signal(std::string_view name, Timeout timeout = {}) const;
+    /// Waits for the first of 1 to 1,000 targets. If several are ready, the one that became so first wins.
+    /// @param name Names this wait, as for a step.
+    /// @returns The winner, or nothing after the timeout. Throws like the wait for each single target.
+    std::optional<Winner> wait_for_any(
+        std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout = {}) const;
 
     /// Waits until up to 1,000 jobs of this table have ended, in whatever way, and returns their
     /// results in the same order. Push them in a step with a Tx, so that each is pushed once.
@@ -161,15 +199,28 @@ public:
     [[nodiscard]] std::vector<JobResult> parents() const;
 
     /// True once a call has thrown Suspended. Every later step or wait throws it again.
-    [[nodiscard]] bool suspended() const noexcept;
+    [[nodiscard]] bool suspended() const;
+
+    /// Returns a Workflow whose calls belong to `branch`, on whichever thread they are made. A step in a
+    /// parallel branch does not count as going on after the failure of another.
+    [[nodiscard]] Workflow in_branch(Branch branch) const;
+    /// For language bindings: makes every later step and wait throw Interrupted, as a shutdown does.
+    void halt() const;
+    /// For language bindings: makes them throw `failure`, which fails the job whatever its handler does.
+    void halt(const JobFailure& failure) const;
 
 private:
-    std::string run_step(std::string_view name, const std::function<std::string(Tx&)>& body) const;
+    [[nodiscard]] Branch branch() const;
+    std::string run_step(
+        std::string_view name, const StepOptions& options,
+        const std::function<std::string(Tx&)>& body) const;
 
     std::shared_ptr<detail::workflow::Run> run_;
+    std::thread::id handler_thread_;
+    std::optional<Branch> branch_;
 };
 
-/// Reads results, sends events, and opens and closes the job groups of one table.
+/// Reads results, sends events and signals, and opens and closes the job groups of one table.
 ///
 /// Every function can throw Error: `schema` without the control tables, `invalid_config` for a bad
 /// name, and the errors of the database. What takes a Tx or a session commits with it.
@@ -199,19 +250,33 @@ public:
     /// Stores an event, and wakes all jobs that wait for it. A name is sent once, so put into it what
     /// it concerns: "approved:order-17".
     /// @param value At most max_value_bytes.
-    /// @param keep How long it stays for jobs that have yet to wait for it.
+    /// @param keep How long it stays for jobs that have yet to wait for it. Default: default_keep_event, and
+    ///   then for as long as a job that was pushed by that time may still run.
     /// @returns False if it had been sent before. The first value stays.
     bool send_event(
         std::string_view name, std::string_view value = {},
-        std::chrono::milliseconds keep = default_keep_event) const;
+        std::optional<std::chrono::milliseconds> keep = {}) const;
     /// Sends an event in a handler's or a step's transaction.
     bool send_event(
         Tx& tx, std::string_view name, std::string_view value = {},
-        std::chrono::milliseconds keep = default_keep_event) const;
+        std::optional<std::chrono::milliseconds> keep = {}) const;
     /// Sends an event in the transaction of your own database client.
     bool send_event(
         ClientSession& session, std::string_view name, std::string_view value = {},
-        std::chrono::milliseconds keep = default_keep_event) const;
+        std::optional<std::chrono::milliseconds> keep = {}) const;
+
+    /// Sends a message to one job. Signals with the same name queue in the order of their sending, each is
+    /// consumed by one wait, and they last as long as the job. A dead job gets them after its redrive.
+    /// @param value At most max_value_bytes.
+    /// @throws Error `not_found` if the job is done, or is not in the table.
+    void send_signal(const Id& job, std::string_view name, std::string_view value = {}) const;
+    /// Sends a signal in a handler's or a step's transaction.
+    void send_signal(
+        Tx& tx, const Id& job, std::string_view name, std::string_view value = {}) const;
+    /// Sends a signal in the transaction of your own database client.
+    void send_signal(
+        ClientSession& session, const Id& job, std::string_view name,
+        std::string_view value = {}) const;
 
     /// Creates an empty group, unless it exists. Pushing a member does that too.
     void open_group(std::string_view name) const;
@@ -234,7 +299,7 @@ public:
     /// Returns the results of all members, in the order of their pushes. Throws like group().
     [[nodiscard]] std::vector<JobResult> group_results(std::string_view name) const;
 
-    /// The default of send_event()'s `keep`.
+    /// How long an event stays at least, unless its sender chooses a time.
     static constexpr std::chrono::hours default_keep_event{7 * 24};
 
 private:

@@ -13,19 +13,20 @@
 
 namespace rowq {
 
-/// A job, a job group, an event or a sleep: whatever a job can wait for.
+/// A job, a job group, an event, a signal or a sleep: whatever a job can wait for.
 struct WorkflowNode {
     /// What a node stands for.
     enum class Type : std::uint8_t {
-        job,   ///< a job of the same table
-        group, ///< a job group
-        event, ///< see Workflow::wait_for_event()
-        sleep, ///< see Workflow::sleep()
+        job,    ///< a job of the same table
+        group,  ///< a job group
+        event,  ///< see Workflow::wait_for_event()
+        sleep,  ///< see Workflow::sleep()
+        signal, ///< see Workflow::wait_for_signal()
     };
     Type type = Type::job; ///< tells what `name` and `state` mean
     std::string name = {}; ///< a job's id as text, or the name of anything else
     /// For a job, the name of its JobState or, once it has ended, ResultState. For a group, its
-    /// group_state(). "pending", "sent" or "timed_out" for an event, and "pending" or "done" for a
+    /// group_state(). "pending", "sent" or "timed_out" for an event or a signal, and "pending" or "done" for a
     /// sleep. "missing" if nothing is stored about a job or group.
     std::string state = {};
     std::string kind = {};                 ///< of a job that has one
@@ -66,17 +67,22 @@ struct JobWait {
     bool ended = false;                     ///< the target has ended, or the deadline has passed
     bool failed = false;                    ///< the target is a job or group that has not succeeded
     std::optional<Timestamp> deadline = {}; ///< the end of a sleep, or the timeout of an event
+    bool suffices = false; ///< its end wakes the job, whatever becomes of the other waits
 };
 
-/// A finished step, or a sleep or wait for an event that the job has reached.
+/// A step or a wait that the job has reached. A wait for jobs is listed only if one of them has failed.
 struct StepInfo {
-    std::string name = {};                  ///< may repeat
-    std::string type = {};                  ///< "step", "sleep" or "event"
-    std::string state = {};                 ///< "done", "pending" or "timed_out"
-    std::optional<std::string> value = {};  ///< what it has returned, if anything; may be binary
+    std::string name = {}; ///< may repeat
+    std::string type = {}; ///< "step", "sleep", "event", "signal", "any" or "await"
+    /// "done", "pending", "timed_out", "failed", or "retrying" for a step that has attempts left.
+    std::string state = {};
+    std::optional<std::string> value = {};  ///< what it has returned, or its error; may be binary
     bool value_truncated = false;           ///< `value` is only the beginning
     Timestamp recorded_at = {};             ///< when it was stored; for a sleep, its start
     std::optional<Timestamp> deadline = {}; ///< see JobWait::deadline
+    std::size_t use = 1;                    ///< counts the uses of its name
+    bool handled =
+        false; ///< the job has gone on after this failure or timeout, so a plain redrive replays it
 };
 
 /// What the control tables hold about one job.
@@ -104,9 +110,9 @@ struct GroupDetails {
         {}; ///< its callbacks and some members, preferably those that are not done
 };
 
-/// What Admin::cancel_group() did.
-struct GroupCancellation {
-    std::int64_t cancelled = 0; ///< the members that it has ended
+/// What Admin::cancel_group() or Admin::cancel_with_children() did.
+struct CancelCounts {
+    std::int64_t cancelled = 0; ///< the jobs that it has ended
     std::int64_t requested = 0; ///< those that are still in flight; see CancelResult::requested
 };
 

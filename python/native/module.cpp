@@ -1,5 +1,5 @@
 // rowq._native: converts between Python and C++. python/rowq/_native.pyi describes it.
-#include "worker.hpp"
+#include "call.hpp"
 
 #include <rowq/database.hpp>
 #include <rowq/json.hpp>
@@ -306,8 +306,12 @@ void raise_in_python(const std::exception_ptr& thrown, void* factory) {
         std::rethrow_exception(thrown);
     } catch (const Error& error) {
         raise(to_string(error.code()), error.what(), error.outcome_unknown());
+    } catch (const StepFailed& failure) { // of Call::push()
+        raise(failure.data(), failure.what(), false);
     } catch (const JobFailure& failure) {
         raise("job_failure", failure.what(), false);
+    } catch (const Interrupted&) {
+        raise("interrupted", "the job has to stop", false);
     } catch (const Suspended&) {
         raise("suspended", "the job has to wait", false);
     }
@@ -421,6 +425,9 @@ void define_engine(nb::module_& module) {
                 return self.workflows().send_event(in..., name, value);
             });
         }, nb::arg(), nb::arg(), nb::arg().none())
+        .def("send_signal", [](Engine& self, const Id& job, Text name, Text value, nb::handle session) {
+            PythonSession::through(session, [&](auto&... in) { self.workflows().send_signal(in..., job, name, value); });
+        }, nb::arg(), nb::arg(), nb::arg(), nb::arg().none())
         .def("open_group", [](Engine& self, Text name, nb::handle session) {
             PythonSession::through(session, [&](auto&... in) { self.workflows().open_group(in..., name); });
         }, nb::arg(), nb::arg().none())
@@ -468,15 +475,6 @@ void define_worker(nb::module_& module) {
         .def_prop_ro("is_exiting", &Worker::is_exiting)
         .def("block_python", [](Worker& self) { self.block_python(); })
         .def("set_suspended", &Worker::set_suspended);
-}
-
-// Calls `use` without the GIL.
-template <class Use>
-auto with_workflow(Job& job, const Use& use) {
-    std::optional<Workflow> flow;
-    job.worker->with_delivery(job, [&](Delivery& delivery) { flow.emplace(delivery); });
-    if (!flow) throw Error(ErrorCode::closed, "the job has ended, so it can have no more steps");
-    return waiting([&] { return use(*flow); });
 }
 
 const char* interruption_of(Job& job) {
@@ -551,37 +549,73 @@ void define_job(nb::module_& module) {
             self.worker->with_delivery(self, [&](Delivery& it) {
                 it.fail(JobFailure(message, outcome, traceback));
             });
+        });
+}
+
+Workflow::Timeout to_timeout(std::int64_t microseconds) {
+    return microseconds < 0 ? Workflow::Timeout() : Milliseconds(microseconds / 1'000);
+}
+
+nb::object begin_step(Call& call, Text name, const nb::dict& given) try {
+    StepOptions options;
+    const Fields read(given);
+    read("max_attempts", options.max_attempts)("backoff", options.backoff)("max_backoff", options.max_backoff);
+    read("arguments", options.arguments)("arguments_are_inferred", options.arguments_are_inferred);
+    return to_bytes(waiting([&] { return call.begin_step(name, options); }));
+} catch (const StepFailed& failure) {
+    return nb::make_tuple(to_str(failure.what()), to_str(failure.type()), to_str(failure.data()), to_str(failure.details()));
+}
+
+nb::object wait_for_any(Call& call, Text name, const std::vector<std::string>& events,
+                        const std::vector<std::string>& signals, const std::vector<Id>& jobs, std::int64_t timeout) {
+    std::vector<WaitTarget> targets;
+    for (const auto& one : events) targets.push_back(WaitTarget::event(one));
+    for (const auto& one : signals) targets.push_back(WaitTarget::signal(one));
+    for (const auto& one : jobs) targets.push_back(WaitTarget::job(one));
+    const auto winner = waiting([&] { return call.workflow().wait_for_any(name, targets, to_timeout(timeout)); });
+    if (!winner) return nb::none();
+    return nb::make_tuple(static_cast<int>(winner->target.type), winner->target.name, to_bytes(winner->value),
+                          winner->job ? to_python(*winner->job) : nb::none());
+}
+
+void define_call(nb::module_& module) {
+    nb::class_<Call>(module, "Call")
+        .def(nb::init<Job&, std::uint64_t, bool>(), nb::keep_alive<1, 2>())
+        .def("withdraw", &Call::withdraw)
+        .def("kill_job", [](Call& self, Text message) {
+            self.workflow().halt(JobFailure(message, dead_letter()));
+            throw JobFailure(message);
         })
-        .def("find_step", [](Job& self, Text name) {
-            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.find_step(name); }));
+        .def("begin_step", &begin_step)
+        .def("finish_step", [](Call& self, Text value) {
+            return to_bytes(waiting([&] { return self.finish_step(value); }));
         })
-        .def("store_step", [](Job& self, Text name, Text value) {
-            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.store_step(name, value); }));
+        .def("fail_step", [](Call& self, Text message, Text type, Text data, bool is_final, std::int64_t delay) {
+            const auto outcome = is_final ? dead_letter() : delay >= 0 ? retry_after(Microseconds(delay)) : retry();
+            return self.fail_step({JobFailure(message, outcome), type, data});
+        }, Waits())
+        .def("abandon_step", &Call::abandon_step)
+        .def("push", [](Call& self, Text name, Text arguments, const nb::list& jobs) {
+            return waiting([&, push = read_push(jobs)] { return self.push(name, arguments, push); });
         })
-        .def("push_step", [](Job& self, Text name, const nb::list& jobs) {
-            return with_workflow(self, [&, push = read_push(jobs)](auto& flow) {
-                return flow.step(name, [&](Tx& tx) {
-                    std::vector<Id> ids;
-                    for (const auto& one : self.worker->engine().push(push, tx)) ids.push_back(one.id);
-                    return ids;
-                });
-            });
+        .def("sleep", [](Call& self, Text name, std::int64_t duration) {
+            self.workflow().sleep(name, Milliseconds(duration / 1'000));
+        }, Waits())
+        .def("wait_for_event", [](Call& self, Text name, std::int64_t timeout) {
+            return to_bytes(waiting([&] { return self.workflow().wait_for_event(name, to_timeout(timeout)); }));
         })
-        .def("sleep", [](Job& self, Text name, std::int64_t duration) {
-            with_workflow(self, [&](auto& flow) { flow.sleep(name, Milliseconds(duration / 1'000)); });
+        .def("wait_for_signal", [](Call& self, Text name, std::int64_t timeout) {
+            return to_bytes(waiting([&] { return self.workflow().wait_for_signal(name, to_timeout(timeout)); }));
         })
-        .def("wait_for_event", [](Job& self, Text name, std::int64_t timeout) {
-            const auto limit = timeout < 0 ? std::nullopt : std::optional(Milliseconds(timeout / 1'000));
-            return to_bytes(with_workflow(self, [&](auto& flow) { return flow.wait_for_event(name, limit); }));
+        .def("wait_for_any", &wait_for_any)
+        .def("await_jobs", [](Call& self, const std::vector<Id>& ids) {
+            return to_python(waiting([&] { return self.workflow().await(ids); }));
         })
-        .def("await_jobs", [](Job& self, const std::vector<Id>& ids) {
-            return to_python(with_workflow(self, [&](auto& flow) { return flow.await(ids); }));
+        .def("await_group", [](Call& self, Text name) {
+            return to_python(waiting([&] { return self.workflow().await_group(name); }));
         })
-        .def("await_group", [](Job& self, Text name) {
-            return to_python(with_workflow(self, [&](auto& flow) { return flow.await_group(name); }));
-        })
-        .def("parents", [](Job& self) {
-            return to_python(with_workflow(self, [](auto& flow) { return flow.parents(); }));
+        .def("parents", [](Call& self) {
+            return to_python(waiting([&] { return self.workflow().parents(); }));
         });
 }
 // clang-format on
@@ -604,4 +638,5 @@ NB_MODULE(_native, module) {
     define_engine(module);
     define_worker(module);
     define_job(module);
+    define_call(module);
 }

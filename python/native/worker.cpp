@@ -172,6 +172,7 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     if (!job.delivery) return false;
     use(job.delivery);
     if (job.delivery) return true;
+    job.steps.clear();
     if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
     ++job.source.free_workers;
     running_.erase(job.place);
@@ -341,6 +342,7 @@ void Worker::abandon() {
     end("", 0ms);
     untaken_.clear();
     for (const auto& job : std::exchange(running_, {})) {
+        job->steps.clear(); // their tasks will not go on, and the settlement would wait for them
         if (job->blame.empty())
             job->delivery.settle_async(snooze(0s));
         else

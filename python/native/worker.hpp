@@ -64,6 +64,7 @@ public:
         std::optional<Steady::time_point> timed_out_at = {};
         std::string blame = {}; // why the process ends because of this job
         bool blame_is_final = false;
+        std::map<const void*, Step> steps = {}; // those whose functions run, by their Call
     };
 
     // Starts the broker, and waits for that. Throws Error.

@@ -8,7 +8,7 @@ import sqlite3 as _sqlite3  # noqa: F401  (first, so that the extension shares i
 
 from . import _native
 from ._app import App
-from ._delivery import Delivery, current_job
+from ._delivery import Delivery, Winner, current_job
 from ._errors import (
     ArgumentError,
     ConfigError,
@@ -27,6 +27,7 @@ from ._errors import (
     WaitTimeoutError,
 )
 from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
+from ._steps import Steps
 from ._tasks import NewJob, PushOptions, Task
 from ._worker import Worker, WorkerOptions
 
@@ -54,9 +55,11 @@ __all__ = [
     "RetryAfter",
     "SchemaError",
     "Snooze",
+    "Steps",
     "Suspended",
     "Task",
     "WaitTimeoutError",
+    "Winner",
     "Worker",
     "WorkerOptions",
     "current_job",

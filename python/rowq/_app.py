@@ -220,7 +220,10 @@ class App:
         return Group(self, checked_name(name), connection)
 
     def send_event(self, name: str, value: object = None, *, connection: object = None) -> bool:
-        """Stores an event for 7 days, and wakes its waiters. False if it had been sent before."""
+        """Stores an event, and wakes its waiters. Returns False if it had been sent before.
+
+        It stays for 7 days, and then while a job that was pushed by that time may still run.
+        """
         return self._write(connection, _sending(name, value))
 
     async def asend_event(

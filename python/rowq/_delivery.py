@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+import functools
+import threading
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
 from . import _native
-from ._errors import ConfigError, DeadLetter, EncodeError, Interrupted, WaitTimeoutError
+from ._branches import Branches
+from ._errors import ConfigError, Interrupted, WaitTimeoutError
 from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results
+from ._replay import describe_arguments
+from ._steps import Exceptions, Steps
 from ._tasks import NewJob, connection_of, prepared
-from ._values import Duration, Id, checked_name, decode, encode, microseconds
-from ._waiting import awaitable, in_thread
+from ._values import Duration, Id, checked_name, decode, microseconds
+from ._waiting import awaitable
 
 if TYPE_CHECKING:
     from ._app import App
@@ -22,7 +27,8 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 current: ContextVar[Delivery] = ContextVar("rowq.current_job")
-_in_step = ContextVar("rowq.in_step", default=False)
+_async_call: ContextVar[_native.Call] = ContextVar("rowq.async_call")
+_creating_branches = threading.Lock()
 
 
 def current_job() -> Delivery:
@@ -35,12 +41,37 @@ def current_job() -> Delivery:
     return delivery
 
 
-def encode_final(value: object, what: str) -> str:
-    """Another attempt would repeat the work, only to produce such a value again."""
-    try:
-        return encode(value, what)
-    except EncodeError as error:
-        raise DeadLetter(str(error)) from None
+@dataclass(frozen=True)
+class Winner:
+    """What came first in `Delivery.wait_for_any`.
+
+    `type` is "event", "signal" or "job". `name` is its name, or the job's id as text. `value` is
+    what was sent or returned. `job` tells how a job has ended, which may be without success.
+    """
+
+    type: str
+    name: str
+    value: Any
+    job: JobResult[Any] | None
+
+
+def _awaitable_call(
+    method: Callable[Concatenate[Delivery, P], R],
+) -> Callable[Concatenate[Delivery, P], Coroutine[Any, Any, R]]:
+    """Like `awaitable`, but the call belongs to the asyncio task and not to its helper thread."""
+
+    @functools.wraps(method)
+    async def variant(self: Delivery, /, *args: P.args, **kwargs: P.kwargs) -> R:
+        async with self._own_branches().acall() as call:
+
+            def work() -> R:
+                _async_call.set(call)
+                return method(self, *args, **kwargs)
+
+            return await self._own_branches().off_loop(call, work, waits=True)
+
+    variant.__doc__ = f"Like `{method.__name__}`, for coroutines."
+    return variant
 
 
 class Delivery:
@@ -50,11 +81,13 @@ class Delivery:
     and later runs again from its start. Values are JSON of at most 1 MiB, or the job dies.
     """
 
-    __slots__ = ("_app", "_job")
+    __slots__ = ("_app", "_branches", "_job", "_main")
 
     def __init__(self, app: App, job: _native.Job) -> None:
         self._app = app
         self._job = job
+        self._main: object = threading.get_ident()  # or the asyncio task
+        self._branches: Branches | None = None  # a task without steps does not pay for it
 
     @property
     def id(self) -> Id:
@@ -103,30 +136,37 @@ class Delivery:
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, and then of the members of `after_group`."""
-        return read_results(self._job.parents())
+        return read_results(_native.Call(self._job, 0, False).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
-        """Calls `function` and stores its value, or returns the value of an earlier attempt.
+        """Calls `function` and stores its value, or returns the value of an earlier run.
 
-        A crash between the two repeats the call. A step cannot contain a step or a wait.
+        A crash between the two repeats the call. If `function` raises and the task goes on to
+        another step or wait, later runs get that exception again. The job dies if a later run has
+        other arguments. Raises `Interrupted` if the job has to stop. A step cannot contain a step
+        or a wait.
         """
-        if (stored := self._outside_step().find_step(checked_name(name))) is None:
-            with _inside_step():
-                stored = self._store(name, function(*args, **kwargs))
-        return cast(R, decode(stored))
+        return self.using().step(name, function, *args, **kwargs)
 
     async def astep(
         self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
     ) -> R:
         """Like `step`, for coroutines."""
-        if (
-            stored := await in_thread(lambda: self._outside_step().find_step(checked_name(name)))
-        ) is None:
-            with _inside_step():
-                called = function(*args, **kwargs)
-                value = await called if inspect.isawaitable(called) else called
-            stored = await in_thread(lambda: self._store(name, value))
-        return cast(R, decode(stored))
+        return await self.using().astep(name, function, *args, **kwargs)
+
+    def using(
+        self,
+        *,
+        max_attempts: int = 1,
+        backoff: tuple[Duration, Duration] = (1, 3600),
+        retry_on: Exceptions = Exception,
+    ) -> Steps:
+        """Gives a step its own retries: `job.using(max_attempts=5).step("charge", charge, order)`.
+
+        The task sees only the exception of the last attempt, or one that is not among `retry_on`.
+        `backoff` is the first and the longest delay, during which the job waits as in a sleep.
+        """
+        return Steps(self._own_branches(), max_attempts, backoff, retry_on)
 
     def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """A step that pushes prepared jobs exactly once, and keeps their results for this job."""
@@ -136,55 +176,89 @@ class Delivery:
         ]
         if connection_of(new, None) is not None:
             raise ConfigError("a step pushes in its own transaction: omit the connection")
-        ids = self._outside_step().push_step(checked_name(name), fields)
+        arguments = describe_arguments(*(one.arguments for one in new))
+        with self._call() as call:
+            ids = call.push(checked_name(name), arguments, fields)
         return self._app._pushed(new, [(id, "inserted") for id in ids])
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
-        self._outside_step().sleep(checked_name(name), microseconds(duration, "duration"))
+        with self._call() as call:
+            call.sleep(checked_name(name), microseconds(duration, "duration"))
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
-        """Waits for `App.send_event`, and returns its value. Raises `WaitTimeoutError`."""
-        limit = -1 if timeout is None else microseconds(timeout, "timeout")
-        if (value := self._outside_step().wait_for_event(checked_name(name), limit)) is None:
-            raise WaitTimeoutError(f'the event "{name}" was not sent in time')
+        """Waits for `App.send_event`, and returns its value. Raises `WaitTimeoutError`.
+
+        The job dies if it has received this event before. Use a signal in a loop.
+        """
+        with self._call() as call:
+            if (value := call.wait_for_event(checked_name(name), _limit(timeout))) is None:
+                raise WaitTimeoutError(f'the event "{name}" was not sent in time')
         return decode(value)
+
+    def wait_for_signal(self, name: str, timeout: Duration | None = None) -> Any:
+        """Consumes the next `Job.signal`, and returns its value. Raises `WaitTimeoutError`."""
+        with self._call() as call:
+            if (value := call.wait_for_signal(checked_name(name), _limit(timeout))) is None:
+                raise WaitTimeoutError(f'the signal "{name}" was not sent in time')
+        return decode(value)
+
+    def wait_for_any(
+        self,
+        name: str,
+        *,
+        events: Iterable[str] = (),
+        signals: Iterable[str] = (),
+        jobs: Iterable[Job[Any] | Id] = (),
+        timeout: Duration | None = None,
+    ) -> Winner:
+        """Waits for the first of up to 1,000 events, signals and jobs. Raises `WaitTimeoutError`.
+
+        `name` names this wait, as for a step. A signal is consumed only if it wins.
+        """
+        if any(isinstance(one, str) for one in (events, signals, jobs)):
+            raise ConfigError("events, signals and jobs must be lists, not strings")
+        targets = [*map(checked_name, events)], [*map(checked_name, signals)], [*map(id_of, jobs)]
+        with self._call() as call:
+            if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
+                raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
+        type, target, value, job = first
+        result = read_results([job])[0] if job else None
+        return Winner(("event", "signal", "job")[type], target, decode(value), result)
 
     def wait_for(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results.
 
         C++ and the CLI call this `await`, which Python reserves.
         """
-        return read_results(self._outside_step().await_jobs([id_of(job) for job in jobs]))
+        ids = [id_of(job) for job in jobs]
+        with self._call() as call:
+            return read_results(call.await_jobs(ids))
 
     def wait_for_group(self, group: Group | str) -> GroupStatus:
         """Waits until a job group is complete."""
-        return GroupStatus(*self._outside_step().await_group(name_of(group)))
+        with self._call() as call:
+            return GroupStatus(*call.await_group(name_of(group)))
 
     aparents = awaitable(parents)
-    apush = awaitable(push)
-    asleep = awaitable(sleep)
-    await_for_event = awaitable(wait_for_event)
-    await_for = awaitable(wait_for)
-    await_for_group = awaitable(wait_for_group)
+    apush = _awaitable_call(push)
+    asleep = _awaitable_call(sleep)
+    await_for_event = _awaitable_call(wait_for_event)
+    await_for_signal = _awaitable_call(wait_for_signal)
+    await_for_any = _awaitable_call(wait_for_any)
+    await_for = _awaitable_call(wait_for)
+    await_for_group = _awaitable_call(wait_for_group)
 
-    @property
-    def _must_cancel(self) -> bool:
-        return self._job.interruption not in ("", "stopping")
+    def _own_branches(self) -> Branches:
+        with _creating_branches:
+            self._branches = self._branches or Branches(self._job, self._main)
+            return self._branches
 
-    def _outside_step(self) -> _native.Job:
-        if _in_step.get():
-            raise ConfigError("a step cannot contain a step or a wait: put one after the other")
-        return self._job
-
-    def _store(self, name: str, value: object) -> bytes:
-        return self._job.store_step(name, encode_final(value, f'the value of the step "{name}"'))
+    def _call(self) -> contextlib.AbstractContextManager[_native.Call]:
+        if call := _async_call.get(None):
+            return contextlib.nullcontext(call)
+        return self._own_branches().call(blocks=True)
 
 
-@contextlib.contextmanager
-def _inside_step() -> Iterator[None]:
-    token = _in_step.set(True)
-    try:
-        yield
-    finally:
-        _in_step.reset(token)
+def _limit(timeout: Duration | None) -> int:
+    return -1 if timeout is None else microseconds(timeout, "timeout")

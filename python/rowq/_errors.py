@@ -45,7 +45,7 @@ class JobFailedError(Error):
 
 
 class WaitTimeoutError(Error, TimeoutError):
-    """A job, a group or an event was not ready in time."""
+    """A job, a group, an event or a signal was not ready in time."""
 
 
 class RetryAfter(Exception):
@@ -69,7 +69,7 @@ class DeadLetter(Exception):
 
 
 class Interrupted(BaseException):
-    """Leaves a task that has to stop. Do not swallow it, or the job counts as done."""
+    """Leaves a task that has to stop. If a step raises it, the job stops even if it is caught."""
 
 
 class Suspended(BaseException):
@@ -82,6 +82,7 @@ _BY_CODE: dict[str, type[BaseException]] = {
     "not_found": NotFoundError,
     "job_failure": DeadLetter,
     "suspended": Suspended,
+    "interrupted": Interrupted,
     **dict.fromkeys(
         ("invalid_config", "already_subscribed", "closed", "header", "missing_driver"), ConfigError
     ),

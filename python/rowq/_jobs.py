@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 
 from ._errors import ConfigError, ConnectError, JobFailedError
-from ._values import Duration, Id, checked_name, decode, to_datetime
+from ._values import Duration, Id, checked_name, decode, encode, to_datetime
 from ._waiting import awaitable, in_thread, pauses
 
 if TYPE_CHECKING:
@@ -119,6 +120,22 @@ class Job(Generic[R]):
     def cancel(self) -> bool:
         """Cancels the job, and waits up to 3 s if it is running. False if it had ended."""
         return self.app._engine().cancel(self.id) not in ("finished", "not_found")
+
+    def signal(self, name: str, value: object = None, *, connection: object = None) -> None:
+        """Sends the job a message for `Delivery.wait_for_signal`. `connection` is as for a push.
+
+        Signals with one name queue in order, are consumed once, and last as long as the job.
+        Raises `NotFoundError` if the job is done or does not exist.
+        """
+        self.app._write(connection, self._signalling(name, value))
+
+    async def asignal(self, name: str, value: object = None, *, connection: object = None) -> None:
+        """Like `signal`, for coroutines."""
+        await self.app._awrite(connection, self._signalling(name, value))
+
+    def _signalling(self, name: str, value: object) -> Callable[[Engine, Session | None], None]:
+        name, text = checked_name(name), encode(value, "the signal's value")
+        return lambda engine, session: engine.send_signal(self.id, name, text, session)
 
     async def astatus(self) -> JobResult[R]:
         """Like `status`, for coroutines."""

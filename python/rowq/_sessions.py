@@ -302,7 +302,7 @@ async def push_async(connection: object, push: Callable[[Session], R]) -> R:
         return reply.result()
 
     session, execute = await _adapt_async(connection, relay)
-    pushed = in_thread(lambda: push(session), for_sessions=True)
+    pushed = in_thread(lambda: push(session), may_block=True)
     pushed.add_done_callback(lambda _: requests.put_nowait(None))
     cancellation: asyncio.CancelledError | None = None
     has_failed = False

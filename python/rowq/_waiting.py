@@ -17,13 +17,14 @@ R = TypeVar("R")
 
 
 @functools.cache
-def _executor(process: int, for_sessions: bool) -> ThreadPoolExecutor:
+def _executor(process: int, may_block: bool) -> ThreadPoolExecutor:
     # A push in a transaction must not queue behind those that wait for that transaction's locks.
-    return ThreadPoolExecutor(10_000 if for_sessions else 32, thread_name_prefix="rowq")
+    # Nor must a step queue behind the waits of its job, which block until it has ended.
+    return ThreadPoolExecutor(10_000 if may_block else 32, thread_name_prefix="rowq")
 
 
-def in_thread(call: Callable[[], R], for_sessions: bool = False) -> "asyncio.Future[R]":
-    executor = _executor(os.getpid(), for_sessions)
+def in_thread(call: Callable[[], R], may_block: bool = False) -> "asyncio.Future[R]":
+    executor = _executor(os.getpid(), may_block)
     return asyncio.wrap_future(executor.submit(contextvars.copy_context().run, call))
 
 

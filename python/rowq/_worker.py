@@ -20,13 +20,15 @@ from typing import Any, Self
 
 from . import _native
 from ._app import NO_CONFIG, App, Handler, forward_log, logger
-from ._delivery import Delivery, current, encode_final
+from ._branches import must_cancel
+from ._delivery import Delivery, current
 from ._errors import (
     ArgumentError,
     ConfigError,
     ConnectError,
     DatabaseError,
     DeadLetter,
+    EncodeError,
     Interrupted,
     RetryAfter,
     Snooze,
@@ -34,7 +36,8 @@ from ._errors import (
 )
 from ._option_types import DeclaredWorkerOptions
 from ._options import declared
-from ._values import Duration, microseconds
+from ._replay import class_path, is_final
+from ._values import Duration, encode, microseconds
 from ._waiting import in_thread
 
 RAISED = "the task raised "  # begins a recorded error, before the class and the traceback
@@ -220,14 +223,22 @@ class Worker:
         try:
             value = None
             with self._enter(job):
-                value = handler.task._run(job.payload)
-                if isinstance(value, CoroutineType):  # a decorator has hidden an `async def`
-                    value = asyncio.run_coroutine_threadsafe(
-                        self._cancellable(job, value), self._event_loop()
-                    ).result()
+                value = self._call_function(job, handler)
             _ack(job, value)
         except BaseException as error:
             self._fail(job, handler, error)
+
+    def _call_function(self, job: _native.Job, handler: Handler) -> object:
+        try:
+            value = handler.task._run(job.payload)
+            if isinstance(value, CoroutineType):  # a decorator has hidden an `async def`
+                value = asyncio.run_coroutine_threadsafe(
+                    self._cancellable(job, value), self._event_loop()
+                ).result()
+            return value
+        finally:
+            if branches := current.get()._branches:
+                branches.close()
 
     def _enter(self, job: _native.Job) -> contextlib.AbstractContextManager[object]:
         current.set(delivery := Delivery(self._app, job))
@@ -282,6 +293,8 @@ class Worker:
         running = asyncio.current_task()
         assert running is not None
         self._coroutines[running] = job
+        delivery = current.get()
+        delivery._main = running
         _TrackingExecutor.calls.set(calls := set[Future[Any]]())
         try:
             async with self._app._around_coroutine():
@@ -292,13 +305,15 @@ class Worker:
             raise
         finally:
             del self._coroutines[running]
+            if delivery._branches:
+                await delivery._branches.aclose()
             while calls:  # the next attempt must not run beside them
                 await asyncio.sleep(_TICK / 10)
 
     def _cancel_interrupted(self) -> None:
         self._unanswered_ticks = 0
         for running, job in self._coroutines.items():
-            if Delivery(self._app, job)._must_cancel and not running.cancelling():
+            if must_cancel(job) and not running.cancelling():
                 running.cancel()
 
     def _fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
@@ -312,13 +327,13 @@ class Worker:
                 delay = microseconds(error.delay, "the delay")
         except Exception as invalid:
             error = invalid
-        if isinstance(error, (Snooze, Suspended, Interrupted)):
+        if isinstance(error, (Snooze, Suspended, Interrupted)) and not is_final(error):
             return job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
         retried = isinstance(
             error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
         )
-        dies = isinstance(error, DeadLetter) or not retried
+        dies = isinstance(error, DeadLetter) or is_final(error) or not retried
         trace = ""
         try:
             error = _without_own_frames(error)
@@ -356,10 +371,6 @@ def _stop_at_exit() -> None:
 threading._register_atexit(_stop_at_exit)  # type: ignore[attr-defined]
 
 
-def class_path(kind: type) -> str:
-    return f"{kind.__module__}.{kind.__qualname__}".removeprefix("builtins.")
-
-
 def _deciding(error: BaseException) -> BaseException:
     """Finds a job's outcome also in what an asyncio.TaskGroup raises."""
     outcomes = (DeadLetter, Interrupted, RetryAfter, Snooze, Suspended)
@@ -380,8 +391,8 @@ def _without_own_frames(error: BaseException) -> BaseException:
 
 def _ack(job: _native.Job, value: object) -> None:
     try:
-        result = encode_final(value, "the task's result") if job.keeps_result else ""
-    except DeadLetter as error:  # the job dies only if its push has asked for the result
+        result = encode(value, "the task's result") if job.keeps_result else ""
+    except EncodeError as error:  # the job dies only if its push has asked for the result
         job.ack_without_result(str(error))
     else:
         job.ack(result)

@@ -130,6 +130,7 @@ async def push_all_sorts(app, connection, driver):
         assert (
             await ready(getattr(app, f"{prefix}send_event")("e", connection=connection)) == is_first
         )
+    await ready(getattr(plain, f"{prefix}signal")("s", TEXT, connection=connection))
     return plain, due_at
 
 

@@ -254,6 +254,7 @@ const scenarios = {
                     "$ROWQ" job wait-for-event approved:ada@example.org --timeout 3d ;;
                 encode) "$ROWQ" job progress 40% 'video of ada@example.org'; sleep 600 ;;
                 scan) exit 65 ;;
+                parent) "$ROWQ" job await 7 ;;
             esac`);
         startRowq(['work', ...db, '--workers', '2', '--grace', '0s', '--exec', 'sh flow.sh']);
         const node = (name) => page.locator('a.node', { hasText: name });
@@ -292,6 +293,24 @@ const scenarios = {
         await audit(page, 'workflow-group');
         await node('job 6').click();
         await see('its parent, group import, is cancelled');
+
+        const dashboard = await startDashboard(db);
+        await page.goto(`${dashboard}job?id=5`);
+        await button('Redrive from here: fetch').waitFor();
+        await audit(page, 'workflow-repairs');
+        await button('Remove from group').click();
+        await button('Remove job').click();
+        await see('The job has left its group.');
+        await button('Redrive from here: fetch').click();
+        await see('The job forgets 1 step');
+        await button('Redrive job').click();
+        await see('The job was redriven.');
+        push('child', '--result', '--delay', '1h');
+        push('parent');
+        await page.goto(`${dashboard}job?id=8`);
+        await button('Cancel with children').click();
+        await button('Cancel all').click();
+        await see('Cancelled 2 jobs.');
         page.problems = page.problems.filter((text) => !text.includes('status of 404'));
     },
 

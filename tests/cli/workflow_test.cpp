@@ -166,4 +166,100 @@ TEST_P(ScriptWorkflows, have_results_and_parents_in_batches_and_endpoints) {
     expect_exit(0, push_and_wait + "0 --after " + pushed("--result 3"), R"("value_base64":"////")");
 }
 
+// Scripts as a user would write them. `./do NAME N` notes its name in "ran", and fails the first N times.
+class ScriptSteps : public ScriptWorkflows {
+protected:
+    [[nodiscard]] auto start_job(
+        const std::string& script, const std::string& options = "--max-attempts 3") const {
+        std::ofstream(folder / "do")
+            << "#!/bin/sh\necho $1 >>ran; [ $(grep -cx $1 ran) -gt ${2:-0} ] || exit 42\n";
+        std::ofstream(folder / "flow") << script;
+        expect_exit(0, "chmod +x do && rowq push --result <flow");
+        return start_script_worker(options + " --backoff 1ms..1ms");
+    }
+    [[nodiscard]] std::string ran() const { return run("xargs <ran | tr -d '\\n'").out; }
+    void expect_end(int status, const std::string& steps, const std::string& words = "") const {
+        expect_exit(status, await_result + "1", words);
+        EXPECT_EQ(ran(), steps);
+    }
+};
+ROWQ_CASES(ScriptSteps, cases_of(ClaimStrategy::lease));
+
+TEST_P(ScriptSteps, stop_at_a_cancel_or_a_timeout_although_they_trap_it) {
+    const auto worker = start_job(
+        R"sh(
+        trap '' TERM
+        rowq step a ./do a
+        rowq step b rowq cancel 1 --timeout 0s
+        trap 'rowq step c ./do c' TERM
+        rowq step d sh -c './do d; sleep 600')sh",
+        "--max-attempts 1 --timeout 10s");
+    expect_end(6, "a");
+    expect_exit(0, "rowq redrive 1");
+    expect_end(65, "a d", "timed out");
+}
+
+TEST_P(ScriptSteps, replay_what_they_have_caught) {
+    const auto worker = start_job(R"sh(
+        rowq step charge ./do charge 1 && exec rowq step ship ./do ship
+        rowq step release ./do release$?
+        rowq step killed sh -c './do killed; kill $PPID' || rowq step after ./do after
+        child=$(rowq step push rowq push --result './do child 1 || exit 65')
+        if rowq job await $child; then rowq step ship ./do ship; else rowq step refund ./do refund; fi
+        rowq step repair rowq redrive $child
+        rowq job await $child
+        exit 65)sh");
+    expect_end(65, "charge release42 killed after child refund child");
+    expect_exit(0, "rowq show 1", "charge: failed, and the job went on");
+    expect_exit(0, "echo charge >ran; rowq redrive 1 --from-step charge", "charge, release");
+    expect_end(0, "charge charge ship");
+}
+
+TEST_P(ScriptSteps, in_the_background_are_neither_cut_off_nor_taken_for_a_compensation) {
+    const auto worker = start_job(R"sh(
+        rowq step charge sh -c './do charge; until [ -e slept ]; do sleep 0.05; done' &
+        until [ -e ran ]; do sleep 0.05; done
+        for n in 1 2 3; do rowq job sleep nap 100ms; done; touch slept; wait
+        (rowq step a ./do a 1; status=$?; touch ended; exit $status) & a=$!
+        (until [ -e ended ]; do sleep 0.05; done; rowq step b sh -c './do b; sleep 1') &
+        until grep -q b ran; do sleep 0.05; done
+        wait $a)sh");
+    expect_end(0, "charge a b a");
+}
+
+TEST_P(ScriptSteps, race_and_consume_signals) {
+    const auto worker = start_job(R"sh(
+        rowq step first ./do $(rowq job wait-for-any verdict --event approved --event rejected)
+        while verdict=$(rowq job wait-for-signal review); [ $verdict != ok ]; do rowq step mail ./do $verdict; done
+        rowq job wait-for-event rejected)sh");
+    ASSERT_TRUE(eventually_logs("job 1 is waiting"));
+    expect_exit(0, "rowq event send rejected; for v in x y ok; do rowq signal 1 review $v; done");
+    expect_end(65, "rejected x y", "use a signal");
+    expect_exit(
+        65, push_and_wait + "'rowq job wait-for-event a & rowq job wait-for-event b & wait'",
+        "wait-for-any");
+}
+
+TEST_P(ScriptSteps, retry_and_notice_other_arguments) {
+    const auto worker = start_job(R"sh(
+        set -e
+        for n in 1 2 3 4 5 6; do rowq step flaky ./do $n 1; done
+        rowq step --max-attempts 5 --backoff 1ms..50ms own ./do x 4
+        for user in a b c d; do
+            [ -e $user ] || rowq step mail sh -c "[ $user != c ] || ./do once 1 && touch $user"
+        done
+        rowq job wait-for-event paid --timeout 50ms)sh");
+    expect_end(65, "1 1 2 2 3 3 4 4 5 5 6 6 x x x x x once once", "other arguments");
+    expect_exit(65, "rowq redrive 1 --from-step mail && " + await_result + "1", "exit status 75");
+    expect_exit(0, "rowq event send paid && rowq redrive 1 && ls a b c d && " + await_result + "1");
+}
+
+TEST_P(ScriptSteps, are_cancelled_with_their_children) {
+    const auto worker =
+        start_job("rowq job await $(rowq step push rowq push --group g --queue idle x)");
+    ASSERT_TRUE(eventually_logs("job 1 is waiting"));
+    expect_exit(0, "rowq cancel 1 --with-children", "2 cancelled");
+    expect_exit(0, "rowq group close g && rowq group remove g 2 && rowq group wait g");
+}
+
 }} // namespace rowq::test

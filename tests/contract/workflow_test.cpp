@@ -1,121 +1,15 @@
 // Results, dependencies, job groups and steps. Crashes are in faults/workflow_faults_test.cpp.
-#include "support/matrix.hpp"
+#include "contract/workflow_fixture.hpp"
 #include "support/relay_to.hpp"
 #include "support/required.hpp"
 
-#include <rowq/failure.hpp>
-#include <rowq/receiver.hpp>
-#include <rowq/rowq.hpp>
-#include <rowq/testing.hpp>
-
-#include <fmt/format.h>
-
-#include <atomic>
 #include <future>
 
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Workflows : public QueueTest {
-protected:
-    using enum ResultState;
-    using Text = const std::string&;
-
-    void SetUp() override {
-        QueueTest::SetUp();
-        if (IsSkipped()) return;
-        session().run("DROP TABLE jobs; CREATE TABLE ledger (entry varchar(50))");
-        console.emplace(broker());
-        use(create_standard_table(*console, {.name = "jobs", .claim = strategy()}));
-    }
-    void TearDown() override {
-        gate.open();
-        workers.reset();
-    }
-    void use(const rowq::Table<void>& described) {
-        table = described;
-        publisher.emplace(*console, table, "q");
-        client.emplace(*console, table);
-    }
-
-    Id push(Text payload, PushOptions with = {}) {
-        if (!with.keep_result) with.keep_result = 1h;
-        return publisher->push(payload, with);
-    }
-    std::vector<Id> push_numbers(int jobs, const PushOptions& with = {.keep_result = 1h}) {
-        std::vector<std::string> payloads;
-        for (int i = 0; i < jobs; ++i) payloads.push_back(std::to_string(i));
-        return publisher->push_many(payloads, with);
-    }
-    // Replaces the workers.
-    template <class F>
-    void work(F handler, std::size_t threads = 4) {
-        workers.emplace(database().url(), options());
-        workers->subscribe(table, "q", std::move(handler))
-            .workers(threads)
-            .poll_interval(often)
-            .backoff(1ms, 1ms);
-        workers->start();
-    }
-    // Returns its payload and its parents' results. The payload "bad" dies while `broken`.
-    void work_on_graphs(std::size_t threads = 4) {
-        work(
-            [this](std::string text, const Delivery& delivery) {
-                ++runs;
-                if (text == "bad" && broken) throw JobFailure("no such file", dead_letter());
-                for (const auto& parent : Workflow(delivery).parents())
-                    text += fmt::format(
-                        "({})", parent.value.value_or(std::string(rowq::to_string(parent.state))));
-                return text;
-            },
-            threads);
-    }
-    [[nodiscard]] std::string value_of(const Id& id) {
-        const auto result = client->result(id, soon);
-        return result.value.value_or(fmt::format(
-            "{}: {}{}", rowq::to_string(result.state), result.error,
-            result.state == pending ? recorder->troubles() : ""));
-    }
-    // A slow machine gets more time for as long as jobs keep starting.
-    [[nodiscard]] std::vector<JobResult> results_of(const std::vector<Id>& ids) {
-        for (;;) {
-            const auto started = recorder->count(Event::Kind::started);
-            auto results = client->results(ids, soon);
-            if (std::ranges::count(results, pending, &JobResult::state) == 0 ||
-                recorder->count(Event::Kind::started) == started)
-                return results;
-        }
-    }
-    [[nodiscard]] bool becomes(const Id& id, JobState state) {
-        return eventually(
-            soon,
-            [&] {
-                const auto shown = admin().show(id);
-                return shown && shown->job.state == state;
-            },
-            20ms);
-    }
-    [[nodiscard]] Admin admin() { return {*console, table}; }
-    [[nodiscard]] long long rows(Text from) {
-        return session().number("SELECT count(*) FROM " + from);
-    }
-    template <class F>
-    void expect_error(ErrorCode code, Text words, F call) {
-        const auto error = error_of([&] { static_cast<void>(call()); });
-        ASSERT_TRUE(error) << words;
-        EXPECT_EQ(error->code(), code) << error->what();
-        EXPECT_NE(error->text().find(words), std::string::npos) << error->what();
-    }
-
-    Gate gate;
-    std::atomic<int> runs = 0;
-    std::atomic<bool> broken = true;
-    rowq::Table<void> table = standard_table();
-    std::optional<Broker> console, workers;
-    std::optional<Publisher<std::string>> publisher;
-    std::optional<WorkflowClient> client;
-};
+class Workflows : public WorkflowFixture {};
 ROWQ_EVERY_CASE(Workflows);
 
 // For what does not depend on how jobs are claimed.
@@ -466,8 +360,9 @@ TEST_P(Workflows, a_step_that_fails_leaves_nothing_and_a_redrive_resumes_there) 
                 tx.run("INSERT INTO ledger VALUES ($1)", std::to_string(++runs));
                 if (runs == 2) throw JobFailure("declined", dead_letter());
             });
-        expect_error(ErrorCode::invalid_config, "cannot contain", [&] {
-            flow.step("outer", [&] { flow.sleep("inner", 1s); });
+        flow.step("outer", [&] {
+            expect_error(
+                ErrorCode::invalid_config, "cannot contain", [&] { flow.sleep("inner", 1s); });
         });
     });
     EXPECT_EQ(value_of(id), "dead: declined");
@@ -484,12 +379,12 @@ TEST_P(WorkflowsOnLeases, an_item_of_a_loop_never_takes_the_step_of_one_that_fai
         for (const auto* item : {"a", "b"}) try {
                 sent += Workflow(delivery).step(
                     "mail", [&] { return ++runs > 1 ? item : throw std::range_error("down"); });
-            } catch (const std::range_error&) {
-                continue;
+            } catch (const StepFailed&) {
+                sent += '-';
             }
-        return sent.size() == 2 ? sent : throw std::runtime_error("incomplete");
+        return delivery.attempt() > 1 ? sent : throw std::runtime_error("once");
     });
-    EXPECT_EQ(value_of(push("x")), "ab");
+    EXPECT_EQ(value_of(push("x")), "-b");
 }
 
 TEST_P(WorkflowsOnLeases, a_done_row_that_is_made_pending_again_starts_afresh) {

@@ -69,6 +69,56 @@ export function scheduleButtons(info, { name, paused }) {
     ];
 }
 
+function toastCancelled({ cancelled, requested }) {
+    const rest = requested > 0 ? ` Asked ${plural(requested, 'running job')} to stop.` : '';
+    toast(`Cancelled ${plural(cancelled, 'job')}.${rest}`);
+}
+
+export function cancelWithChildrenButton(info, id, { graph }) {
+    const isUnfinishedChild = ({ from, to, relation }) => to === 0 && relation === 'await' &&
+        [...queuedStates, 'running', 'open', 'closed'].includes(graph.nodes[from].state);
+    const action = async () => {
+        const content = [
+            facts([['id', h('span.mono', id)]]),
+            h('p', 'The jobs and job groups that it has pushed or awaits are cancelled too, ',
+                'even running ones.'),
+        ];
+        if (!(await confirm('Cancel job and children?', content, 'Cancel all', 'danger'))) return;
+        toastCancelled(await post('job/cancel-with-children', { id }));
+    };
+    return graph?.edges.some(isUnfinishedChild) && actionButton(info, 'Cancel with children', action);
+}
+
+export function removeFromGroupButton(info, id, { group, result }) {
+    const action = async () => {
+        const content = [
+            facts([['id', h('span.mono', id)], ['group', h('span.name', group.name)]]),
+            h('p', 'The group can then succeed without this job. This cannot be undone.'),
+        ];
+        if (!(await confirm('Remove job from its group?', content, 'Remove job', 'danger'))) return;
+        await post('group/remove', { name: group.name, id });
+        toast('The job has left its group.');
+    };
+    return group && result.state !== 'done' && actionButton(info, 'Remove from group', action);
+}
+
+export function redriveFromStepButton(info, { id, state }, { name, use = 1, state: stepState }) {
+    const step = use > 1 ? `${name}#${use}` : name;
+    const action = async () => {
+        const { count } = await post('job/redrive-from-step', { id, step, dry_run: true });
+        const content = [
+            facts([['id', h('span.mono', id)], ['step', h('span.name', step)]]),
+            h('p', `The job forgets ${plural(count, 'step')}: this one, and all that began `,
+                'after it. It may do their work again.'),
+        ];
+        if (!(await confirm('Redrive from this step?', content, 'Redrive job', 'danger'))) return;
+        await post('job/redrive-from-step', { id, step });
+        toast('The job was redriven.');
+    };
+    return ['dead', 'cancelled'].includes(state) && stepState !== 'pending' && name !== '[redacted]' &&
+        actionButton(info, 'Redrive from here', action, { name: `Redrive from here: ${step}`, kind: 'link' });
+}
+
 export function cancelGroupButton(info, { name, pending, complete }) {
     const action = async () => {
         const content = [
@@ -77,9 +127,7 @@ export function cancelGroupButton(info, { name, pending, complete }) {
                 'to it. Only its completion callbacks run. This cannot be undone.'),
         ];
         if (!(await confirm('Cancel group?', content, 'Cancel group', 'danger'))) return;
-        const { cancelled, requested } = await post('group/cancel', { name });
-        const rest = requested > 0 ? ` Asked ${plural(requested, 'running job')} to stop.` : '';
-        toast(`Cancelled ${plural(cancelled, 'job')}.${rest}`);
+        toastCancelled(await post('group/cancel', { name }));
     };
     return !complete &&
         actionButton(info, 'Cancel', action, { name: `Cancel group ${name}`, kind: 'danger' });

@@ -111,16 +111,18 @@ export const resultCard = ({ result }) =>
         result.error && h('pre.error-text', { tabindex: 0 }, result.error),
         valueBlock(result));
 
-export function stepsCard({ steps = [], more_steps: hasMore }) {
+export function stepsCard({ steps = [], more_steps: hasMore }, buttonFor = () => null) {
     const stepItem = (step) =>
         h('li', { 'data-tone': step.state },
             h('p.byline',
-                h('strong.name', step.name),
+                h('strong.name', step.name, step.use && `#${step.use}`),
                 step.type !== 'step' && h('span', step.type),
                 stateBadge(step.state),
+                step.handled && h('span', 'the job went on'),
                 step.state === 'pending' && step.deadline
                     ? h('span', step.type === 'sleep' ? 'ends ' : 'times out ', time(step.deadline))
-                    : time(step.recorded_at)),
+                    : time(step.recorded_at),
+                buttonFor(step)),
             step.value && h('details', h('summary.mono.one-line', step.value.slice(0, 80)),
                 valueBlock(step)));
     return steps.length > 0 && card('Steps',
@@ -148,8 +150,9 @@ export function groupProgress(group) {
 
 export const groupCounts = [['pending', 'Pending'], ['done', 'Done'], ['failed', 'Failed']];
 
-export const groupCard = ({ group }) =>
+export const groupCard = ({ group }, button) =>
     group && card('Group',
         h('p.byline', groupLink(group), stateBadge(group.state)),
         groupProgress(group),
-        facts(groupCounts.map(([name, title]) => [title, number(group[name])])));
+        facts(groupCounts.map(([name, title]) => [title, number(group[name])])),
+        button && h('p', button));

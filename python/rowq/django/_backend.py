@@ -24,10 +24,12 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 
 from .._app import TaskOptions
+from .._branches import must_cancel
 from .._delivery import current_job
 from .._errors import ConfigError, EncodeError, NotFoundError, Snooze
 from .._jobs import Job, JobInfo
-from .._worker import RAISED, class_path
+from .._replay import class_path
+from .._worker import RAISED
 from ._app import app_of, import_tasks
 
 _MAX_KEPT_ARGUMENTS = 256 * 1024  # bytes; they share the 1 MiB of a result with its value
@@ -195,7 +197,7 @@ def _interruptible(function: Any) -> Any:
     async def call(*args: Any, **kwargs: Any) -> Any:
         running = asyncio.create_task(function(*args, **kwargs))
         while not (await asyncio.wait([running], timeout=0.05))[0]:
-            if current_job()._must_cancel and not running.cancelling():
+            if must_cancel(current_job()._job) and not running.cancelling():
                 running.cancel()
         if running.cancelled():
             current_job().raise_if_stop_requested()

@@ -206,6 +206,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     config.policies = {config.table, *config.options, config.handler, options_.middleware};
     config.attach = component_->attach_to(config);
     config.effects = component_->effects_for(config.table);
+    config.read_renewed_attempts = component_->renewed_attempts_in(config.table);
     TableSpec claimed = config.table;
     claimed.set_attempt_limits(config.policies.attempt_limits());
     claimed.claim_kinds(config.policies.claimed_kinds());

@@ -39,6 +39,8 @@ public:
     // Called when a subscription is checked or started.
     [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
     [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
+    [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
+        const TableSpec& table) = 0;
     // The broker starts these with its own, and stops them after the last settlement.
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
     // Does the services' work on the calling thread.

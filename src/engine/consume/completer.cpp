@@ -3,6 +3,7 @@
 #include "engine/claim/session_claim.hpp"
 
 #include <algorithm>
+#include <future>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -17,6 +18,14 @@ Feedback feedback_for(Decision::Reason reason) noexcept {
     if (reason == Decision::Reason::conflict) return Feedback::conflict;
     if (reason == Decision::Reason::failover) return Feedback::failover;
     return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
+}
+
+// The job's next run would otherwise start such a step again, beside this one.
+void wait_for_steps(const Job& job) {
+    if (job.attachment() == nullptr) return;
+    const auto ended = std::make_shared<std::promise<void>>();
+    const auto end = ended->get_future();
+    if (job.attachment()->after_last_step([ended] { ended->set_value(); })) end.wait();
 }
 
 } // namespace
@@ -41,6 +50,7 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
     for (auto& execution : executions) {
         if (!execution.decision) continue;
         Job& job = *execution.job;
+        wait_for_steps(job);
         job.free_payload();
         auto held = job.take(reviewed(job, *execution.decision, now));
         if (!held) {
@@ -68,7 +78,7 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
 void Completer::wait_for_commit(const Job& job) const {
     if (config_.options->sync_settle)
         job.wait_until_settled(Time::clock::now() + queue_.lease);
-    else if (config_.policies.of(job.content).is_last(job.attempt()))
+    else if (config_.policies.of(job.content).is_last(job.counted_attempt()))
         job.wait_until_settled(Time::clock::now() + std::chrono::seconds(1));
 }
 
@@ -93,6 +103,10 @@ void Completer::fail_owned(Job& job, const std::exception& error) noexcept try {
 
 void Completer::settle(
     Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback) {
+    if (caller == Caller::waits || job.has_transaction())
+        wait_for_steps(job);
+    else if (settles_after_steps(job, decision, callback))
+        return;
     auto held = job.take(decision, std::move(callback));
     if (!held) throw report_revoked(job);
     const bool flush_now = listener_.on_settling(job, caller).flush_now;
@@ -101,8 +115,25 @@ void Completer::settle(
     end_without_waiting(std::move(unsent));
 }
 
+// For a caller that must not wait. Until then the job counts as running, so a shutdown can still release it.
+bool Completer::settles_after_steps(
+    Job& job, const Decision& decision, const Job::SettledCallback& callback) {
+    if (job.attachment() == nullptr) return false;
+    return job.attachment()->after_last_step([kept = job.shared_from_this(), decision, callback] {
+        try {
+            const auto self = kept->live_completer();
+            if (!self) throw kept->closed_error();
+            self->settle(*kept, decision, Caller::continues, callback);
+        } catch (const Error& error) {
+            if (callback) callback(&error);
+        }
+    });
+}
+
 void Completer::drop(Job& job) noexcept {
-    auto held = job.take(policy_.after_drop(job));
+    const auto decision = policy_.after_drop(job);
+    if (settles_after_steps(job, decision, {})) return;
+    auto held = job.take(decision);
     if (!held) return;
     listener_.on_settling(job, Caller::continues);
     end_without_waiting({job.shared_from_this(), std::move(held)});

@@ -54,6 +54,7 @@ public:
         ThreadPool& threads, Listener& listener);
 
     [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
+    [[nodiscard]] const OutcomePolicy& policy() const noexcept { return policy_; }
 
     // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
     [[nodiscard]] std::optional<Chained> complete(std::span<Execution> executions);
@@ -86,6 +87,8 @@ private:
         Time at = Time::clock::now();
     };
 
+    [[nodiscard]] static bool settles_after_steps(
+        Job& job, const Decision& decision, const Job::SettledCallback& callback);
     void end(Unsent unsent, bool flush_now) noexcept;
     void end_without_waiting(Unsent unsent) noexcept;
     // Queues the job for a background thread, and starts one unless there are `max_threads`.

@@ -171,6 +171,16 @@ bool Job::interrupt(Interruption reason) {
     return true;
 }
 
+bool Job::must_stop() {
+    const auto completer = live_completer();
+    return !completer || completer->policy().must_stop(*this);
+}
+
+bool Job::can_be_cancelled() const {
+    const auto completer = live_completer();
+    return completer && completer->policy().reads_cancel_requests();
+}
+
 bool Job::end_call() noexcept {
     handler_thread_ = std::thread::id{};
     return dropped_while_unwinding_;

@@ -59,8 +59,13 @@ public:
     // Called before the handler. Only the first call may send statements. If it throws Error, the job
     // is released.
     virtual void prepare() = 0;
-    // Once this is true, the job waits without using an attempt, whatever its handler does.
-    [[nodiscard]] virtual bool waits() const noexcept = 0;
+    // Null, or the exception that decides the job's outcome whatever its handler does: Suspended,
+    // Interrupted or an error.
+    [[nodiscard]] virtual std::exception_ptr halted_by() const noexcept = 0;
+    // Called when the handler has ended. Afterwards no step starts, and halted_by() stays as it is.
+    virtual void close() noexcept = 0;
+    // Lets the last running step call `action` when it ends. Returns false if there is none.
+    [[nodiscard]] virtual bool after_last_step(std::function<void()> action) = 0;
     // Whether the job must not start, because it never has and its deadline has passed.
     [[nodiscard]] virtual bool is_overdue() const = 0;
     // Called last before the handler. Sends no statement for a receiver. If it throws Error, the job is
@@ -75,6 +80,9 @@ public:
 // Returns the attachment of a job that was just claimed, or null. It may remove headers that are
 // meant for it. If a handler asks for one later, the result is not null.
 using Attach = std::function<std::shared_ptr<Attachment>(Content& job, bool is_asked_for)>;
+
+// Reads Job::renewed_attempts() from the database. Throws Error.
+using ReadRenewedAttempts = std::function<int(const Id& job, int attempt)>;
 
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
 // Completer is reached through a weak pointer. Thread safe, except where noted.
@@ -118,6 +126,17 @@ public:
     void override_attempt(int attempt);
     [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
 
+    // Progress renews a job's attempts: those before the latest one that has finished a step no longer count
+    // towards max_attempts and the backoff. Empty until their number is known.
+    [[nodiscard]] std::optional<int> renewed_attempts() const noexcept {
+        const int count = renewed_attempts_;
+        return count < 0 ? std::nullopt : std::optional(count);
+    }
+    void renew_attempts(int count) noexcept { renewed_attempts_ = count; }
+    [[nodiscard]] int counted_attempt() const noexcept {
+        return attempt() - renewed_attempts().value_or(0);
+    }
+
     // Opens one transaction for this job and the other jobs of its batch.
     [[nodiscard]] std::shared_ptr<TxState> open_transaction_with(std::span<Job* const> others);
     // Whether the handler was given a transaction. Call on the handler's thread, or after take().
@@ -132,6 +151,7 @@ public:
     // unsettled.
     void begin_call(const Clock& clock) noexcept;
     [[nodiscard]] bool end_call() noexcept;
+    [[nodiscard]] std::thread::id handler_thread() const noexcept { return handler_thread_; }
     [[nodiscard]] bool ran() const noexcept { return ran_; }
     // These are valid if the job ran(). See Event::wait_time and Event::run_time.
     [[nodiscard]] Time started_at() const noexcept { return started_at_; }
@@ -145,6 +165,9 @@ public:
     [[nodiscard]] bool cancelled() const noexcept override { return has(Interruption::cancelled); }
     [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
     [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
+    // Whether the worker knows of a cancel, a timeout, a shutdown or a lost claim. Sends no statement.
+    [[nodiscard]] bool must_stop();
+    [[nodiscard]] bool can_be_cancelled() const; // whether its worker can read the cancel requests
 
     void attach(std::shared_ptr<Attachment> attachment) noexcept; // before the job is shared
     [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
@@ -155,6 +178,7 @@ public:
 
     // Null if the broker is gone, or if this process is a forked child of the broker's process.
     [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
+    [[nodiscard]] Error closed_error() const; // for a call that finds none
 
     // Publishes the result of the settlement to waiting threads and to the callback.
     void publish_result(std::optional<Error> error) noexcept;
@@ -175,7 +199,6 @@ private:
     [[nodiscard]] bool has(Interruption reason) const noexcept {
         return (interruptions_ & static_cast<unsigned>(reason)) != 0;
     }
-    [[nodiscard]] Error closed_error() const;
 
     db::OwningProcess process_;
     std::weak_ptr<Completer> completer_;
@@ -190,6 +213,7 @@ private:
     std::atomic<bool> ran_ = false;
     std::atomic<Time> ended_at_{Time::max()};
     std::atomic<unsigned> interruptions_ = 0;
+    std::atomic<int> renewed_attempts_ = -1;
     bool dropped_while_unwinding_ = false; // used by the handler's thread only
 
     mutable std::mutex mutex_; // guards writes to all that follows

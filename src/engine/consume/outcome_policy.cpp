@@ -4,6 +4,7 @@
 #include "foundation/base/backoff.hpp"
 #include "storage/query/bind.hpp"
 
+#include <rowq/step.hpp>
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
@@ -17,6 +18,8 @@ namespace rowq::detail::consume {
 namespace {
 
 using Reason = Decision::Reason;
+
+constexpr const char* no_further_step = "no further step was started";
 
 // Cleans and truncates an exception's message to fit a log line.
 std::string log_text(const std::exception& error) {
@@ -54,12 +57,17 @@ bool ends_sequence(const Execution& one) {
            (one.decision->outcome != ack() && one.decision->outcome != drop());
 }
 
-// The decision for a job whose attachment makes it wait, which overrides any other.
-std::optional<Decision> suspension(const Job& job) {
-    if (job.attachment() == nullptr || !job.attachment()->waits()) return std::nullopt;
-    return Decision{
-        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal,
-        lifecycle::waiting_time};
+// The failure policy sees the exception that a step has thrown, as if there had been no step around it.
+std::exception_ptr original_exception(const std::exception_ptr& error) try {
+    std::rethrow_exception(error);
+} catch (const StepFailed& failure) {
+    return failure.cause() ? failure.cause() : error;
+} catch (...) {
+    return error;
+}
+
+bool was_halted(const Job& job) {
+    return job.attachment() != nullptr && job.attachment()->halted_by();
 }
 
 // The read-only delivery that on_failure() sees.
@@ -92,6 +100,7 @@ OutcomePolicy::OutcomePolicy(
     const claim::Queue& queue, const SubscriptionConfig& config, DeliveryHistory& delivery_history,
     const JobSupervisor& supervisor, const Reporter& reporter, std::stop_token shutdown)
     : queue_(queue),
+      config_(config),
       options_(*config.options),
       policies_(config.policies),
       delivery_history_(delivery_history),
@@ -113,7 +122,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     }
     if (auto* attachment = job.attachment()) try {
             attachment->prepare();
-            if (auto waiting = suspension(job)) return waiting;
+            if (was_halted(job)) return after_halt(job);
             if (attachment->is_overdue()) return supervisor_.expiry(job);
         } catch (const Error& error) {
             return after_attachment_error(job, error);
@@ -143,7 +152,12 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
         return decision;
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
-    if (has_no_attempt_left(job, attempt)) {
+    try {
+        config_.check_renewed_attempts(job, attempt);
+    } catch (const Error& error) {
+        return after_attachment_error(job, error);
+    }
+    if (has_no_attempt_left(job, attempt - job.renewed_attempts().value_or(0))) {
         const auto why = history.rejection.empty()
                              ? "max_attempts is used up, and the last attempt left no outcome: it "
                                "may have crashed, lost its claim or had its settlement rejected"
@@ -155,7 +169,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
         auto decision = without_running(
-            job, policies_.of(job.content).after_failure(job.attempt(), random_jitter()));
+            job, policies_.of(job.content).after_failure(job.counted_attempt(), random_jitter()));
         if (!history.rejection.empty())
             decision = with_failure(decision, job, std::max(attempt - 1, 1), history.rejection);
         return not_run(
@@ -185,7 +199,7 @@ bool OutcomePolicy::has_no_attempt_left(const Job& job, int attempt) const {
     const auto& policy = policies_.of(job.content);
     if (!policy.max_attempts || attempt <= *policy.max_attempts) return false;
     return !policy.has_default_limit || attempt - 1 == policy.max_attempts || job.lease_expired() ||
-           attempt > job.attempt();
+           attempt > job.counted_attempt();
 }
 
 // The next holder of a job looks for requests if the row shows an earlier attempt. A job that ran
@@ -236,6 +250,34 @@ bool OutcomePolicy::is_interrupted(const Job& job) const {
            !job.timed_out() && job.signal().observed();
 }
 
+// A lease can run out unnoticed while its process is suspended.
+bool OutcomePolicy::must_stop(Job& job) const {
+    return shutdown_.stop_requested() || job.signal().stop_requested() ||
+           job.expired(queue_.clock.now());
+}
+
+// Ends the handler's steps. Returns the decision that they impose, if any. A job that is released here is still
+// cancelled if a request names it; see needs_review().
+std::optional<Decision> OutcomePolicy::after_halt(
+    const Job& job, const std::exception* thrown) try {
+    if (job.attachment() == nullptr) return std::nullopt;
+    job.attachment()->close();
+    if (const auto cause = job.attachment()->halted_by()) std::rethrow_exception(cause);
+    return std::nullopt;
+} catch (const Suspended&) {
+    return Decision{
+        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal,
+        lifecycle::waiting_time};
+} catch (const Interrupted&) {
+    if (!job.timed_out() && dynamic_cast<const JobTimeout*>(thrown) == nullptr)
+        return Decision{.reason = job.cancelled() ? Reason::cancelled : Reason::normal};
+    const std::runtime_error stopped(no_further_step);
+    return after_handler_failure(
+        job, thrown != nullptr ? *thrown : static_cast<const std::exception&>(stopped), false);
+} catch (const std::exception& error) {
+    return after_error(job, error, is_interrupted(job));
+}
+
 void OutcomePolicy::after_run(std::span<Execution> executions) {
     // If any job of a batch interrupted the handler, each job that it gives up on is released.
     const bool interrupted =
@@ -257,9 +299,12 @@ void OutcomePolicy::after_run(std::span<Execution> executions) {
             continue;
         }
         try {
-            std::rethrow_exception(execution.error);
+            std::rethrow_exception(original_exception(execution.error));
         } catch (const std::exception& error) {
             execution.decision = after_exception(execution, error, interrupted);
+        } catch (const Interrupted&) { // also for the other jobs of a batch
+            execution.decision =
+                after_exception(execution, std::runtime_error(no_further_step), true);
         } catch (...) {
             const std::runtime_error error(
                 "the handler threw an exception that is not a std::exception");
@@ -274,7 +319,7 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 }
 
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
-    if (const auto waiting = suspension(job)) return *waiting;
+    if (const auto imposed = after_halt(job)) return *imposed;
     if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
     if (!job.error_message.empty() && outcome != ack()) {
         const auto chosen = outcome == retry() ? std::nullopt : std::optional(outcome);
@@ -286,13 +331,13 @@ Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool inter
 }
 
 Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) {
-    if (const auto waiting = suspension(job)) return *waiting;
+    if (const auto imposed = after_halt(job, &error)) return *imposed;
     if (dynamic_cast<const Undecodable*>(&error) != nullptr) return after_decode_error(job, error);
     return after_handler_failure(job, error, is_interrupted(job));
 }
 
 Decision OutcomePolicy::after_drop(const Job& job) {
-    if (const auto waiting = suspension(job)) return *waiting;
+    if (const auto imposed = after_halt(job)) return *imposed;
     if (job.cancelled()) return {.reason = Reason::cancelled};
     return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
@@ -316,7 +361,7 @@ Decision OutcomePolicy::after_outcome(
         return {retry(), Reason::no_dead_letter};
     }
     const bool asked_for_retry = is_retry(outcome);
-    outcome = policies_.of(job.content).capped(outcome, job.attempt());
+    outcome = policies_.of(job.content).capped(outcome, job.counted_attempt());
     if (has_delay(outcome) && !queue_.table.has(Role::due_at) && !warned_no_due_at_.exchange(true))
         reporter_.warn("the table has no due_at column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
@@ -349,14 +394,18 @@ Decision OutcomePolicy::with_failure(
 std::optional<Decision> OutcomePolicy::after_exception(
     const Execution& execution, const std::exception& error, bool interrupted) {
     const Job& job = *execution.job;
-    if (auto waiting = suspension(job)) return execution.delivery ? waiting : std::nullopt;
     if (!execution.delivery) { // the handler had already settled it or passed it on
-        reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
+        if (!was_halted(job))
+            reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
         return std::nullopt;
     }
+    if (auto imposed = after_halt(job, &error)) return imposed;
     if (!execution.error_is_shared && dynamic_cast<const Undecodable*>(&error) != nullptr)
         return after_decode_error(job, error);
+    return after_error(job, error, interrupted);
+}
 
+Decision OutcomePolicy::after_error(const Job& job, const std::exception& error, bool interrupted) {
     const auto* database_error = dynamic_cast<const Error*>(&error);
     const auto cause = database_error != nullptr ? database_error->cause() : ErrorCause::other;
     const auto release = [&](Reason reason) {
@@ -423,7 +472,7 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
     } catch (...) {
         reporter_.warn("on_failure() threw, so the default retry policy applies", &job);
     }
-    return policy.after_failure(job.attempt(), random_jitter());
+    return policy.after_failure(job.counted_attempt(), random_jitter());
 }
 
 Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
@@ -431,7 +480,7 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
     const auto& policy = policies_.of(job.content);
     Decision decision;
     if (const auto outcome = decode_error_outcome(
-            queue_.table, options_, policy.after_failure(job.attempt(), random_jitter())))
+            queue_.table, options_, policy.after_failure(job.counted_attempt(), random_jitter())))
         decision = after_outcome(job, without_commit(job, *outcome), false, &error);
     else
         delivery_history_.skip(

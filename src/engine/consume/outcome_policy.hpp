@@ -33,6 +33,9 @@ public:
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
     [[nodiscard]] Decision after_drop(const Job& job);
 
+    [[nodiscard]] bool must_stop(Job& job) const; // see Job::must_stop()
+    [[nodiscard]] bool reads_cancel_requests() const { return supervisor_.watches(); }
+
     // Whether a decision must pass review() before it is sent.
     [[nodiscard]] bool needs_review(const Job& job, const Decision& decision) const;
     // Replaces the decision with the job's cancellation, if that was requested before `since`.
@@ -42,6 +45,8 @@ public:
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
 
 private:
+    [[nodiscard]] std::optional<Decision> after_halt(
+        const Job& job, const std::exception* thrown = nullptr);
     [[nodiscard]] Decision after_attachment_error(const Job& job, const Error& error);
     [[nodiscard]] bool has_no_attempt_left(const Job& job, int attempt) const;
     [[nodiscard]] bool is_interrupted(const Job& job) const;
@@ -54,12 +59,15 @@ private:
         bool undecodable = false) const;
     [[nodiscard]] std::optional<Decision> after_exception(
         const Execution& execution, const std::exception& error, bool interrupted);
+    [[nodiscard]] Decision after_error(
+        const Job& job, const std::exception& error, bool interrupted);
     [[nodiscard]] Decision after_handler_failure(
         const Job& job, const std::exception& error, bool interrupted);
     [[nodiscard]] Decision after_decode_error(const Job& job, const std::exception& error);
     [[nodiscard]] Outcome ask_failure_policy(const Job& job, const std::exception& error) const;
 
     const claim::Queue& queue_;
+    const SubscriptionConfig& config_;
     const SubscriptionOptions& options_;
     const JobPolicies& policies_;
     DeliveryHistory& delivery_history_;

@@ -23,6 +23,12 @@ bool is_plain(const PushOptions& options) {
            !options.expires;
 }
 
+std::optional<Id> job_of_running_step(std::string_view table) {
+    if (Run::in_step == nullptr || Run::in_step->store.described().name() != table)
+        return std::nullopt;
+    return Run::in_step->id;
+}
+
 // A dependent is inserted as waiting. If its parents turn out to be done, it is woken before the commit.
 class WorkflowPush final : public PushEffects {
 public:
@@ -278,7 +284,7 @@ private:
     const std::shared_ptr<Store> store_;
     const WorkflowSql& sql_;
     const Timestamp now_ = store_->now();
-    const std::optional<Id> pusher_ = Run::in_step(store_->described().name());
+    const std::optional<Id> pusher_ = job_of_running_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
     std::set<std::string> rechecks_;
 };

@@ -283,14 +283,14 @@ void Resolver::catch_up() {
     for (auto before = SIZE_MAX; std::exchange(before, changes_) != changes_;) {
         for (bool has_more = poll(); has_more;) has_more = consume_wakeups();
     }
-    prune_promises(*store_);
+    prune_promises(*store_, oldest_job_);
 }
 
 // With a backlog, works half of the time.
 Resolver::Time Resolver::prune(Time now) {
     bool has_more = false;
     if (!store_->is_open()) return now + agenda_interval;
-    attempt("delete expired results", [&] { has_more = prune_promises(*store_); });
+    attempt("delete expired results", [&] { has_more = prune_promises(*store_, oldest_job_); });
     return has_more ? now + 2 * (Time::clock::now() - now) : now + pruning_interval;
 }
 

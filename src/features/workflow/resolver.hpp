@@ -7,6 +7,7 @@
 //   table take turns, and together check one page of waits every five seconds.
 #pragma once
 
+#include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/runtime/service.hpp"
 
@@ -57,6 +58,7 @@ private:
 
     const std::shared_ptr<Store> store_;
     const Callbacks callbacks_;
+    OldestJob oldest_job_;
 
     std::mutex pass_mutex_; // held during a step; guards the next members
     std::set<std::string> unregistered_tables_;

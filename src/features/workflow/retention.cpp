@@ -69,6 +69,14 @@ std::map<std::string, Timestamp> needed_groups(Store& store, Reader& reader, con
     return needed;
 }
 
+// Nothing tells which events a job will wait for. The time between checks grows with the event's age.
+Timestamp event_needed_until(Store& store, const Promise& event, OldestJob& oldest_job) {
+    const auto now = store.now(), end = event.changed_at + event.keep;
+    if (end > now || event.note == event_expires_on_time || oldest_job.pushed_at(store) > end)
+        return end;
+    return now + std::max<Timestamp::duration>(idle_recheck_interval, (now - end) / 4);
+}
+
 // The members leave a page at a time. Only then is the name free for a new group.
 void dissolve_group(Store& store, const Promise& group) {
     using enum ResultState;
@@ -123,6 +131,22 @@ bool delete_unless_awaited(Store& store, const Names& scopes, Timestamp now) {
 
 } // namespace
 
+Timestamp OldestJob::pushed_at(Store& store) {
+    const std::lock_guard lock(mutex_);
+    const auto now = store.now();
+    if (now < read_at_ + idle_recheck_interval) return pushed_at_;
+    const auto& sql = store.statements();
+    const auto oldest = store.read_briefly(sql.select_oldest_job()).at(0, 0);
+    if (std::holds_alternative<Null>(oldest))
+        pushed_at_ = now;
+    else if (sql.table().has(Role::created_at))
+        pushed_at_ = sql.table().table.time(Role::created_at).decode(oldest).value_or(Timestamp());
+    else
+        pushed_at_ = clamped_time<std::chrono::microseconds>(oldest);
+    read_at_ = now;
+    return pushed_at_;
+}
+
 claim::Effect register_dead_letter_table(Store& store, const std::string& name) {
     return Store::insert(
         store.statements().add_promises, Promise{
@@ -132,17 +156,18 @@ claim::Effect register_dead_letter_table(Store& store, const std::string& name) 
                                              .check_at = never_checked});
 }
 
-bool prune_promises(Store& store) {
+bool prune_promises(Store& store, OldestJob& oldest_job) {
     const auto& sql = store.statements();
     const auto now = store.now();
     const auto due =
         WorkflowSql::read_promises(store.read_briefly(sql.promises_to_check(now, page_size)));
     const auto is_of_job = [](const Promise& one) {
-        return one.scope.starts_with(scope::job) || one.scope.starts_with(scope::steps);
+        return one.scope.starts_with(scope::job) || one.scope.starts_with(scope::steps) ||
+               one.scope.starts_with(scope::signal);
     };
     Names jobs, groups, unneeded;
     for (const auto& one : due) {
-        if (is_of_job(one)) jobs.push_back(scope::subject(one.scope));
+        if (is_of_job(one)) jobs.push_back(scope::job_of(one.scope));
         if (one.scope.starts_with(scope::group) && one.state != ResultState::deleted)
             groups.push_back(one.scope);
     }
@@ -161,8 +186,8 @@ bool prune_promises(Store& store) {
         }
         const auto until = is_group             ? group_needed[one.scope]
                            : !one.group.empty() ? now + default_keep_result
-                           : is_of_job(one)     ? job_needed[scope::subject(one.scope)]
-                                                : one.changed_at + one.keep;
+                           : is_of_job(one)     ? job_needed[scope::job_of(one.scope)]
+                                                : event_needed_until(store, one, oldest_job);
         if (until > now)
             postponed[until].push_back(one.scope);
         else if (one.name.empty())

@@ -1,8 +1,14 @@
 // What one delivery knows about its job's result, deadline, parents, steps and waits.
+//
+// Three rules make ordinary code safe to run again from its start. Each has its own class:
+// - A replay sees whatever the handler has seen: Journal.
+// - No step starts after a cancel, a timeout, a shutdown or a lost claim: Recorder.
+// - No job is suspended or settled while one of its steps runs: Branches.
+// Every step and wait is a Call, which applies all three.
 #pragma once
 
-#include "engine/consume/job.hpp"
 #include "features/workflow/effects.hpp"
+#include "features/workflow/recorder.hpp"
 #include "features/workflow/resolver.hpp"
 
 namespace rowq::detail::workflow {
@@ -18,71 +24,54 @@ struct RunContext {
     std::function<std::shared_ptr<void>()> reserve_connection;
 };
 
-// Implements rowq::Workflow, whose comments apply. Thread safe.
+// Thread safe.
 class Run final : public consume::Attachment {
 public:
-    Run(std::shared_ptr<const RunContext> context, const Content& job, Marker marker);
-
-    // The job of this table whose step the calling thread is running, if any.
-    [[nodiscard]] static std::optional<Id> in_step(std::string_view table);
+    Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found);
 
     void prepare() override;
-    [[nodiscard]] bool waits() const noexcept override { return suspended_; }
     [[nodiscard]] bool is_overdue() const override;
     void start() override;
+    [[nodiscard]] std::exception_ptr halted_by() const noexcept override {
+        return branches.halted_by();
+    }
+    void close() noexcept override { branches.close(); }
+    [[nodiscard]] bool after_last_step(std::function<void()> action) override;
     void add_effects(
         const consume::Decision& decision, bool has_run, Effects& effects) noexcept override;
     void committed(const consume::Decision& decision) noexcept override;
 
-    [[nodiscard]] bool keeps_result() const noexcept { return marker_.keep_result.has_value(); }
+    [[nodiscard]] bool keeps_result() const noexcept { return marker.keep_result.has_value(); }
     [[nodiscard]] bool requires_result() const noexcept {
-        return keeps_result() && !marker_.result_is_optional;
+        return keeps_result() && !marker.result_is_optional;
     }
     void set_result(std::string value);
     void omit_result(std::string_view reason);
-    [[nodiscard]] std::vector<JobResult> parents();
+    [[nodiscard]] const std::vector<Wait>& parents() const noexcept { return parents_; }
 
-    [[nodiscard]] std::optional<std::string> find_step(std::string_view name);
-    std::string store_step(std::string_view name, std::string value);
-    std::string run_step(std::string_view name, const std::function<std::string(Tx&)>& body);
-    void sleep(std::string_view name, std::chrono::milliseconds duration);
-    std::optional<std::string> wait_for_event(
-        std::string_view name, std::optional<std::chrono::milliseconds> timeout);
-    std::vector<JobResult> await(const std::vector<Id>& jobs);
-    GroupStatus await_group(const std::string& name);
+    // Returns false if another call of this run has the name.
+    [[nodiscard]] bool take_name(StepName::Type type, const std::string& name);
+    void free_name(StepName::Type type, const std::string& name);
+    // Returns false if this run has received the event before.
+    [[nodiscard]] bool receive_event(const std::string& event_scope);
+
+    // The run whose Workflow::step() the calling thread is in, if any.
+    static thread_local const Run* in_step;
+
+    const std::shared_ptr<const RunContext> context;
+    Store& store = *context->store;
+    const Id id;
+    const std::string key = rowq::to_string(id);
+    const Marker marker;
+    Branches branches;
+    Recorder recorder{store, branches, id};
 
 private:
-    using StepValue = std::optional<std::string>;
-
     void wait_for_parents();
-    [[nodiscard]] bool has_started_before();
-    [[nodiscard]] claim::Effect start_record() const;
-    void begin_call() const;
-    void begin_wait() const;
-    [[nodiscard]] StepName next_step(StepName::Type type, std::string_view name);
-    void load_steps();
-    [[nodiscard]] std::optional<StepValue> stored(const StepName& step);
-    void pass(const StepName& step);
-    [[nodiscard]] Promise promise_for(const StepName& step, StepValue value) const;
-    StepValue store_once(const StepName& step, StepValue value);
-    [[nodiscard]] StepValue first_value(const Promise& own) const;
-    [[nodiscard]] Timestamp deadline(const StepName& step, std::chrono::milliseconds duration);
-    [[nodiscard]] std::string execute(
-        const StepName& step, const std::function<std::string(Tx&)>& body);
-    [[noreturn]] void reject_ended() const;
-    void reject_jobs_ordered_behind(const Names& scopes) const;
-    void await_scopes(const Names& scopes);
-    void begin_waiting(std::vector<Wait> waits);
-    [[noreturn]] void suspend(std::vector<Wait> waits);
+    [[nodiscard]] claim::Effect start_record();
+    void add_waits(Effects& effects);
 
-    static thread_local const Run* running_step_;
-
-    const std::shared_ptr<const RunContext> context_;
-    Store& store_ = *context_->store;
-    const Id id_;
-    const std::string key_ = rowq::to_string(id_);
     const std::string queue_;
-    const Marker marker_;
 
     // Set by prepare(), before the handler runs.
     bool prepared_ = false;
@@ -90,17 +79,10 @@ private:
     std::vector<Wait> parents_;
     bool is_first_start_ = false; // of a job with a deadline
 
-    std::mutex steps_mutex_;                 // guards the next members
-    std::optional<std::string> incarnation_; // set once the steps are loaded
-    std::map<std::string, StepValue> steps_; // by StepName::text()
-    std::map<std::pair<StepName::Type, std::string>, std::size_t> occurrences_;
-    std::set<std::string> begun_; // the steps that are running or have failed
-
     std::mutex mutex_; // guards the next members, and is never held during a statement
     EventDetails result_;
-    std::vector<Wait> waits_;
-    std::atomic<bool> suspended_ = false;
-    std::atomic<bool> has_steps_ = false;
+    std::set<std::pair<StepName::Type, std::string>> names_in_use_;
+    std::set<std::string> received_events_;
 };
 
 } // namespace rowq::detail::workflow

@@ -20,24 +20,10 @@ using sql::WorkflowSql;
 
 constexpr std::chrono::milliseconds lock_timeout{500};
 
-std::string StepName::text() const {
-    return fmt::format("{}:{}{}:{}", incarnation, static_cast<char>(type), occurrence, name);
-}
-
-std::optional<StepName> StepName::parse(std::string_view text) {
-    const auto first = text.find(':'), second = text.find(':', first + 2);
-    if (first == std::string_view::npos || second == std::string_view::npos) return std::nullopt;
-    const auto count = parse_number<std::size_t>(text.substr(first + 2, second - first - 2));
-    if (!count) return std::nullopt;
-    return StepName{
-        std::string(text.substr(0, first)), static_cast<Type>(text[first + 1]), *count,
-        std::string(text.substr(second + 1))};
-}
-
-bool StepName::may_belong_to(std::string_view text, std::string_view incarnation) {
-    const auto step = parse(text);
-    return step &&
-           (step->incarnation == incarnation || step->incarnation.empty() || incarnation.empty());
+std::string too_large(std::string_view what, std::size_t bytes) {
+    return fmt::format(
+        "{} has {} bytes, but the limit is {}: store it elsewhere, and use a reference to it", what,
+        bytes, max_value_bytes);
 }
 
 Store::Store(
@@ -138,11 +124,19 @@ void Store::require_waiting() {
             lifecycle::wait_mark_requirement));
 }
 
-void Store::require_steps() {
+void Store::check_value(std::string_view what, std::string_view value) const {
+    if (value.size() > max_value_bytes) reject(too_large(what, value.size()));
+}
+
+bool Store::supports_steps() {
     const auto& t = statements().table();
     const auto* id = t.find(Role::id);
-    if (id == nullptr || !(t.has(Role::created_at) || sql::is_filled_by_database(*id) ||
-                           sql::has_uuid_type(*id) || t.table.id_format()))
+    return id != nullptr && (t.has(Role::created_at) || sql::is_filled_by_database(*id) ||
+                             sql::has_uuid_type(*id) || t.table.id_format());
+}
+
+void Store::require_steps() {
+    if (!supports_steps())
         reject(
             "the application chooses this table's ids, so a job could take over the steps or the "
             "start of an earlier one with its id: describe a created_at column");
@@ -233,22 +227,31 @@ JobResult Store::result_of(const Promise& promise) {
     return result;
 }
 
-Promise Store::step_promise(
-    const std::string& job, const StepName& step, std::optional<std::string> value) const {
-    const auto time = now();
-    return {
-        .scope = scope::of(scope::steps, job),
-        .name = step.text(),
-        .state = ResultState::done,
-        .value = std::move(value),
-        .changed_at = time,
-        .check_at = time + recheck_interval,
-        .ordinal = next_serial()};
+Promise Store::promise_of(const std::string& job, const Record& record) const {
+    auto promise = record.encoded();
+    promise.scope = scope::of(scope::steps, job);
+    promise.changed_at = now();
+    promise.check_at = promise.changed_at + recheck_interval;
+    return promise;
+}
+
+Effects Store::store_record(const std::string& job, const Record& record) {
+    Effects changes;
+    if (record.stored_as != 0) changes.push_back(remove_record(job, record));
+    changes.push_back(insert(statements().add_promises, promise_of(job, record)));
+    return changes;
+}
+
+claim::Effect Store::remove_record(const std::string& job, const Record& record) {
+    return bound(statements().remove_step(
+        {.scope = scope::of(scope::steps, job),
+         .name = record.name.text(),
+         .ordinal = record.stored_as}));
 }
 
 claim::Effect Store::start_record(const std::string& job, const std::string& incarnation) {
-    return insert(
-        statements().add_promises, step_promise(job, {incarnation, StepName::Type::start, 0, ""}));
+    const Record start{.name = {incarnation, StepName::Type::start, 0, ""}, .ended = next_serial()};
+    return store_record(job, start).front();
 }
 
 // A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.

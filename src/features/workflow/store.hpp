@@ -6,6 +6,7 @@
 
 #include "engine/control/transitions.hpp"
 #include "engine/notify/notifier.hpp"
+#include "features/workflow/record.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/database.hpp"
 #include "storage/db/fork.hpp"
@@ -39,25 +40,8 @@ inline constexpr Timestamp never_checked{std::chrono::milliseconds(max_stored_mi
 
 using StoredJobs = std::map<std::string, StoredJob>; // by the text of the id
 
-// The name of a step's promise.
-struct StepName {
-    enum class Type : char {
-        step = 's',
-        sleep = 'z',    // the value is the end of the sleep, in microseconds since 1970
-        deadline = 'd', // likewise, of the wait for an event
-        event = 'e',    // the value is the event's, or NULL after the timeout
-        start = 'b',    // the job has started or was redriven, so its deadline no longer applies
-    };
-    std::string incarnation; // see StoredJob; steps with another one belong to an earlier job
-    Type type;
-    std::size_t occurrence; // counts the earlier uses of this type and name
-    std::string name;
-
-    [[nodiscard]] std::string text() const;
-    [[nodiscard]] static std::optional<StepName> parse(std::string_view text);
-    // A description without created_at cannot tell incarnations apart, so an empty one matches any.
-    [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
-};
+// The error for a value that exceeds max_value_bytes.
+[[nodiscard]] std::string too_large(std::string_view what, std::size_t bytes);
 
 // Connects on first use, and then remembers the table's columns. All calls that connect throw Error:
 // `schema` with a hint if the control tables cannot be used. Thread safe.
@@ -85,8 +69,10 @@ public:
         std::string_view text, ErrorCode code = ErrorCode::invalid_config) const;
     void check_name(std::string_view what, std::string_view name) const;
     void check_duration(std::string_view what, std::chrono::milliseconds duration) const;
+    void check_value(std::string_view what, std::string_view value) const;
     void require_waiting();
     void require_steps(); // also for deadlines, since a start is stored like a step
+    [[nodiscard]] bool supports_steps();
     // Throws `not_found` for the scope of a job or a group.
     [[noreturn]] void reject_unknown(std::string_view scope) const;
 
@@ -117,8 +103,11 @@ public:
                                            : !lifecycle::has_ended(job.state);
     }
     [[nodiscard]] JobResult result_of(const Promise& promise);
-    [[nodiscard]] Promise step_promise(
-        const std::string& job, const StepName& step, std::optional<std::string> value = {}) const;
+    [[nodiscard]] Promise promise_of(const std::string& job, const Record& record) const;
+    // The statements that store a record in place of the one that it was read as. The last is an insert,
+    // which changes no row if another worker has stored its own first.
+    [[nodiscard]] Effects store_record(const std::string& job, const Record& record);
+    [[nodiscard]] claim::Effect remove_record(const std::string& job, const Record& record);
     [[nodiscard]] claim::Effect start_record(
         const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.

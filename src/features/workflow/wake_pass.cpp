@@ -36,12 +36,14 @@ Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp n
         const bool is_pending = outcome != nullptr ? outcome->state == ResultState::pending
                                                    : !wait.scope.starts_with(scope::job) &&
                                                          !wait.scope.starts_with(scope::group);
-        if (is_pending) {
-            if (!wait.until || *wait.until > now) verdict.kind = Verdict::Kind::waits;
+        if (is_pending && (!wait.until || *wait.until > now)) {
+            verdict.kind = Verdict::Kind::waits;
+        } else if (wait.relation == Wait::Relation::awaits_any) {
+            return {Verdict::Kind::ready};
         } else if (
             outcome != nullptr
                 ? wait.relation == Wait::Relation::after && outcome->state != ResultState::done
-                : wait.relation != Wait::Relation::awaits) {
+                : wait.is_for_parent()) {
             return {Verdict::Kind::failed, failure_reason(wait.scope, outcome)};
         }
     }
@@ -191,6 +193,8 @@ bool WakePass::are_groups_complete(std::span<const Wait> waits) {
     };
     return std::ranges::all_of(waits, [&](const Wait& wait) {
         if (!wait.scope.starts_with(scope::group) || !outcomes_.contains(wait.scope)) return true;
+        if (outcomes_.at(wait.scope).state == ResultState::pending)
+            return true; // another wait has ended
         const auto [known, is_new] = complete_groups_.try_emplace(wait.scope);
         if (is_new) known->second = is_confirmed(outcomes_.at(wait.scope));
         return known->second;

@@ -1,8 +1,11 @@
 // The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
 #include "features/workflow/workflow.hpp"
 
-#include "features/workflow/run.hpp"
+#include "features/workflow/signals.hpp"
+#include "features/workflow/step.hpp"
+#include "features/workflow/waits.hpp"
 #include "features/workflow/wakeups.hpp"
+#include "storage/db/conflict_retry.hpp"
 #include "storage/db/user_session.hpp"
 
 #include <rowq/text.hpp>
@@ -88,6 +91,12 @@ public:
         };
     }
 
+    consume::ReadRenewedAttempts renewed_attempts_in(const TableSpec& table) override {
+        return [store = table_for(table).store](const Id& job, int attempt) {
+            return read_renewed_attempts(*store, job, attempt);
+        };
+    }
+
     control::TransitionEffects effects_for(const TableSpec& table) override {
         return transition_effects(table_for(table).store);
     }
@@ -169,56 +178,81 @@ struct Within {
     ClientSession* client = nullptr;
 };
 
-// Changes the promise `changed`, and wakes its waiters. After a client's commit, a worker does that.
+// Calls `work` in the transaction, and `wake` after its commit. After a client's commit, a worker does the waking.
+db::Results run_within(
+    Store& store, Within within, const std::function<void()>& wake,
+    const db::Database::Work& work) {
+    const auto database = store.database();
+    if (within.tx != nullptr) {
+        auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
+        handler.after_commit(wake);
+        return handler.run(db::library_of(database->kind()), [&](db::Transaction& in) {
+            store.statements([&](const std::string& text) { return store.read(in, text); });
+            return work(in);
+        });
+    }
+    db::Results results;
+    const auto work_and_finish = [&](db::Transaction& in) {
+        results = work(in);
+        return in.finish({});
+    };
+    if (within.client != nullptr) {
+        db::inspect_for_client(
+            within.client, database->kind(), {}, [&](const auto& read) { store.statements(read); });
+        db::write_atomically(*db::wrap_client(*within.client, database->kind()), work_and_finish);
+    } else {
+        store.statements();
+        db::retry_on_conflict(
+            *database, [&] { return database->transact(work_and_finish, {.grows_pool = true}); });
+    }
+    if (within.client == nullptr || !within.client->in_transaction()) wake();
+    return results;
+}
+
+// Changes the promise `changed`, and wakes its waiters.
 db::Results change_promise(
     const std::shared_ptr<Store>& store, Within within, const std::string& changed,
     const std::function<Effects(const sql::WorkflowSql&)>& changes) {
-    const auto wake = [store, changed] { resolve_now(*store, {changed}); };
-    if (within.client != nullptr) {
-        const auto kind = store->database()->kind();
-        db::inspect_for_client(
-            within.client, kind, {}, [&](const auto& read) { store->statements(read); });
-        const auto effects = changes(store->statements());
-        db::Results results;
-        db::write_atomically(*db::wrap_client(*within.client, kind), [&](db::Transaction& in) {
-            return results = in.finish(claim::effect_calls(effects));
+    return run_within(
+        *store, within, [store, changed] { resolve_now(*store, {changed}); },
+        [&](db::Transaction& in) {
+            return in.run(claim::effect_calls(changes(store->statements())));
         });
-        if (!within.client->in_transaction()) wake();
-        return results;
-    }
-    if (within.tx == nullptr) {
-        auto results = store->write(changes(store->statements()));
-        wake();
-        return results;
-    }
-    auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
-    handler.after_commit(wake);
-    return handler.run(db::library_of(store->database()->kind()), [&](db::Transaction& in) {
-        const auto& sql =
-            store->statements([&](const std::string& text) { return store->read(in, text); });
-        return in.run(claim::effect_calls(changes(sql)));
+}
+
+void send_signal_within(
+    const std::shared_ptr<Store>& store, Within within, const Id& job, std::string_view name,
+    std::string_view value) {
+    store->check_value("the signal's value", value);
+    const auto wake = [store, signals = signal_scope(*store, rowq::to_string(job), name)] {
+        resolve_now(*store, {signals});
+    };
+    run_within(*store, within, wake, [&](db::Transaction& in) {
+        // An application's client cannot send a list of ids to a server.
+        const bool asks_broker = within.client != nullptr &&
+                                 !store->statements().table().dialect.capabilities().single_writer;
+        send_signal(*store, in, asks_broker ? nullptr : &in, job, name, value);
+        return db::Results();
     });
 }
 
 bool send_event(
     const std::shared_ptr<Store>& store, Within within, std::string_view name,
-    std::string_view value, std::chrono::milliseconds keep) {
+    std::string_view value, std::optional<std::chrono::milliseconds> chosen_keep) {
+    const auto keep = chosen_keep.value_or(WorkflowClient::default_keep_event);
     store->check_name("an event", name);
     store->check_duration("the time to keep an event", keep);
-    if (value.size() > max_value_bytes)
-        store->reject(fmt::format(
-            "the event's value has {} bytes, but the limit is {}: store it elsewhere, and send a "
-            "reference to it",
-            value.size(), max_value_bytes));
+    store->check_value("the event's value", value);
     const auto now = store->now();
-    const Promise event{scope::of(scope::event, name),
-                        "",
-                        ResultState::done,
-                        std::string(value),
-                        now,
-                        keep,
-                        now + keep,
-                        store->next_serial()};
+    const Promise event{
+        .scope = scope::of(scope::event, name),
+        .state = ResultState::done,
+        .value = std::string(value),
+        .changed_at = now,
+        .keep = keep,
+        .check_at = now + keep,
+        .ordinal = store->next_serial(),
+        .note = std::string(chosen_keep ? event_expires_on_time : "")};
     const auto results =
         change_promise(store, within, event.scope, [&](const sql::WorkflowSql& sql) {
             Effects changes{Store::insert(sql.add_promises, event)};
@@ -312,33 +346,95 @@ Workflow::Workflow(const Delivery& delivery) {
             ErrorCode::invalid_config,
             "a Workflow needs the unsettled delivery that its handler was given");
     run_ = std::static_pointer_cast<detail::workflow::Run>(job->require_attachment());
+    run_->recorder.watch(job->shared_from_this());
+    handler_thread_ = job->handler_thread();
 }
 
+// An owned delivery may pass from one thread to the next, so nothing tells its branches apart.
+Branch Workflow::branch() const {
+    if (branch_) return *branch_;
+    if (handler_thread_ == std::thread::id() || handler_thread_ == std::this_thread::get_id())
+        return {};
+    static std::atomic<std::uint64_t> threads = 0;
+    thread_local const std::uint64_t number =
+        ++threads; // unlike the id of a thread, it is never reused
+    return {number, std::current_exception() != nullptr || std::uncaught_exceptions() > 0};
+}
+
+Workflow Workflow::in_branch(Branch branch) const {
+    run_->branches.note(branch);
+    auto copy = *this;
+    copy.branch_ = std::move(branch);
+    return copy;
+}
+
+void Workflow::halt(const JobFailure& failure) const {
+    run_->branches.halt(std::make_exception_ptr(failure));
+}
+void Workflow::halt() const { run_->branches.halt(std::make_exception_ptr(Interrupted())); }
+
+using detail::workflow::halting_on_errors, detail::workflow::StepCall, detail::workflow::Waiter;
+
 std::string Workflow::run_step(
-    std::string_view name, const std::function<std::string(Tx&)>& body) const {
-    return run_->run_step(name, body);
+    std::string_view name, const StepOptions& options,
+    const std::function<std::string(Tx&)>& body) const {
+    return halting_on_errors(
+        *run_, [&] { return StepCall(run_, branch(), name, options).execute(body); });
 }
-std::optional<std::string> Workflow::find_step(std::string_view name) const {
-    return run_->find_step(name);
+
+Step Workflow::begin_step(std::string_view name, const StepOptions& options) const {
+    Step step;
+    step.call_ = halting_on_errors(
+        *run_, [&] { return std::make_shared<StepCall>(run_, branch(), name, options); });
+    step.replayed_ = step.call_->replayed_value();
+    if (step.replayed_) step.call_.reset();
+    return step;
 }
-std::string Workflow::store_step(std::string_view name, std::string_view value) const {
-    return run_->store_step(name, std::string(value));
+
+std::shared_ptr<StepCall> Step::take_call() {
+    if (!call_)
+        throw Error(ErrorCode::invalid_config, "the step has ended or was replayed: begin another");
+    return std::move(call_);
 }
+
+std::string Step::finish(std::string value) {
+    const auto call = take_call();
+    return halting_on_errors(call->run(), [&] { return call->finish(std::move(value)); });
+}
+
+bool Step::fail(const StepFailed& failure) {
+    const auto call = take_call();
+    if (halting_on_errors(call->run(), [&] { return call->fail(failure); })) call_ = call;
+    return call_ != nullptr;
+}
+
 void Workflow::sleep(std::string_view name, std::chrono::milliseconds duration) const {
-    run_->sleep(name, duration);
+    halting_on_errors(*run_, [&] { Waiter(run_, branch()).sleep(name, duration); });
 }
-std::optional<std::string> Workflow::wait_for_event(
-    std::string_view name, std::optional<std::chrono::milliseconds> timeout) const {
-    return run_->wait_for_event(name, timeout);
+std::optional<std::string> Workflow::wait_for_event(std::string_view name, Timeout timeout) const {
+    return halting_on_errors(
+        *run_, [&] { return Waiter(run_, branch()).wait_for(WaitTarget::event(name), timeout); });
+}
+std::optional<std::string> Workflow::wait_for_signal(std::string_view name, Timeout timeout) const {
+    return halting_on_errors(
+        *run_, [&] { return Waiter(run_, branch()).wait_for(WaitTarget::signal(name), timeout); });
+}
+std::optional<Winner> Workflow::wait_for_any(
+    std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout) const {
+    return halting_on_errors(
+        *run_, [&] { return Waiter(run_, branch()).wait_for_any(name, targets, timeout); });
 }
 std::vector<JobResult> Workflow::await(const std::vector<Id>& jobs) const {
-    return run_->await(jobs);
+    return halting_on_errors(*run_, [&] { return Waiter(run_, branch()).await(jobs); });
 }
 GroupStatus Workflow::await_group(std::string_view name) const {
-    return run_->await_group(std::string(name));
+    return halting_on_errors(
+        *run_, [&] { return Waiter(run_, branch()).await_group(std::string(name)); });
 }
-std::vector<JobResult> Workflow::parents() const { return run_->parents(); }
-bool Workflow::suspended() const noexcept { return run_->waits(); }
+std::vector<JobResult> Workflow::parents() const {
+    return halting_on_errors(*run_, [&] { return results_of_parents(*run_); });
+}
+bool Workflow::suspended() const { return !run_->branches.waits().empty(); }
 
 WorkflowClient::WorkflowClient(Broker& broker, const AnyTable& table)
     : store_(std::make_shared<detail::workflow::Store>(
@@ -369,17 +465,32 @@ std::vector<JobResult> WorkflowClient::results(
 }
 
 bool WorkflowClient::send_event(
-    std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    std::string_view name, std::string_view value,
+    std::optional<std::chrono::milliseconds> keep) const {
     return detail::workflow::send_event(store_, {}, name, value, keep);
 }
 bool WorkflowClient::send_event(
-    Tx& tx, std::string_view name, std::string_view value, std::chrono::milliseconds keep) const {
+    Tx& tx, std::string_view name, std::string_view value,
+    std::optional<std::chrono::milliseconds> keep) const {
     return detail::workflow::send_event(store_, {.tx = &tx}, name, value, keep);
 }
 bool WorkflowClient::send_event(
     ClientSession& session, std::string_view name, std::string_view value,
-    std::chrono::milliseconds keep) const {
+    std::optional<std::chrono::milliseconds> keep) const {
     return detail::workflow::send_event(store_, {.client = &session}, name, value, keep);
+}
+
+void WorkflowClient::send_signal(
+    const Id& job, std::string_view name, std::string_view value) const {
+    detail::workflow::send_signal_within(store_, {}, job, name, value);
+}
+void WorkflowClient::send_signal(
+    Tx& tx, const Id& job, std::string_view name, std::string_view value) const {
+    detail::workflow::send_signal_within(store_, {.tx = &tx}, job, name, value);
+}
+void WorkflowClient::send_signal(
+    ClientSession& session, const Id& job, std::string_view name, std::string_view value) const {
+    detail::workflow::send_signal_within(store_, {.client = &session}, job, name, value);
 }
 
 void WorkflowClient::open_group(std::string_view name) const {

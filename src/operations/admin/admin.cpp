@@ -1,6 +1,7 @@
 // Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
 #include "engine/control/job_canceller.hpp"
 #include "engine/preflight/topology.hpp"
+#include "features/workflow/repairs.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -152,6 +153,8 @@ public:
         }
     }
 
+    std::function<void(db::Transaction&)> with_locked_jobs; // see BulkChange
+
     std::int64_t retry_now() {
         if (filter_.state == JobState::waiting)
             throw tables_.invalid(
@@ -285,9 +288,10 @@ private:
 
     std::int64_t run(Event event, BulkChange::Statements statements) try {
         if (!ids_) return 0;
-        return BulkChange(
-                   source_, tables_, options_, filter_, event, std::move(statements), inputs_)
-            .run(*ids_);
+        BulkChange change(
+            source_, tables_, options_, filter_, event, std::move(statements), inputs_);
+        change.with_locked_jobs = with_locked_jobs;
+        return change.run(*ids_);
     } catch (const Error& error) {
         throw error.at(tables_.target().table.name(), "");
     }
@@ -300,14 +304,71 @@ private:
     query::Inputs inputs_;
 };
 
-// Implements Admin::cancel_group(). The queued members come first, or workers would only replace the
-// running ones by them.
-class GroupCanceller {
-public:
-    explicit GroupCanceller(const Source& source) : source_(source) {}
+workflow::Store workflow_store(const Target& target) {
+    return {target.connection, clock_at(target), {}, target.table};
+}
 
-    GroupCancellation cancel(const std::string& name, std::chrono::milliseconds wait) {
+std::vector<std::string> redrive_from_step(
+    const Source& source, const Id& id, const std::string& step, bool dry_run) {
+    auto store = workflow_store(source.open());
+    const auto job = store.key_of(id);
+    auto rewind = workflow::plan_rewind(store, workflow::Reader(store), job, step);
+    const BulkOptions options{.dry_run = dry_run};
+    BulkActions actions(source, {.ids = {id}}, options);
+    actions.with_locked_jobs = [&](db::Transaction& in) {
+        rewind = workflow::plan_rewind(store, workflow::Reader(store, &in), job, step);
+        in.run(claim::effect_calls(rewind.changes));
+    };
+    if (actions.redrive({}) == 0)
+        store.reject(fmt::format(
+            "job {} is locked, or is not dead or cancelled: if it is unfinished, cancel it first",
+            printable(job)));
+    return rewind.forgotten;
+}
+
+// Implements Admin::cancel_group() and Admin::cancel_with_children(). The queued jobs come first, or workers
+// would only replace the running ones by them.
+class WorkflowCanceller {
+public:
+    explicit WorkflowCanceller(const Source& source) : source_(source) {}
+
+    CancelCounts cancel_group(const std::string& name, std::chrono::milliseconds wait) {
         store_.check_name("a job group", name);
+        cancel_in_flight(cancel_queued(close_for_good(name)), wait);
+        workflow::resolve_now(store_, {sql::scope::of(sql::scope::group, name)});
+        source_.wake();
+        return result_;
+    }
+
+    // Parents go first, so that none reacts to the end of its child, or pushes another.
+    CancelCounts cancel_with_children(const Id& id, std::chrono::milliseconds wait) {
+        workflow::Names generation{sql::scope::of(sql::scope::job, store_.key_of(id))};
+        const auto own = cancel_job(JobTables(source_.open()), id, false, wait);
+        result_.cancelled = own == CancelResult::cancelled || own == CancelResult::deleted ? 1 : 0;
+        result_.requested = own == CancelResult::requested ? 1 : 0;
+        std::set<std::string> family{generation.front()};
+        while (!generation.empty()) {
+            for (const auto& child :
+                 workflow::children_of(store_, std::exchange(generation, {}), family)) {
+                const bool is_group = child.starts_with(sql::scope::group);
+                for (const auto& job : is_group ? close_for_good(sql::scope::subject(child))
+                                                : workflow::Names{child}) {
+                    if (family.insert(job).second) generation.push_back(job);
+                }
+                family.insert(child);
+            }
+            cancel_in_flight(cancel_queued(generation), wait);
+        }
+        if (own == CancelResult::not_found && family.size() == 1)
+            store_.reject(
+                "there is no job " + printable(rowq::to_string(id)), ErrorCode::not_found);
+        source_.wake();
+        return result_;
+    }
+
+private:
+    // Returns the scopes of the members to cancel.
+    workflow::Names close_for_good(const std::string& name) {
         if (const auto group = workflow::Reader(store_).group(name);
             group.complete() && !group.cancelled)
             return {};
@@ -316,13 +377,9 @@ public:
         for (const auto& scope :
              store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
             members.push_back(as_text(scope).value_or(""));
-        cancel_in_flight(cancel_queued(members), wait);
-        workflow::resolve_now(store_, {sql::scope::of(sql::scope::group, name)});
-        source_.wake();
-        return result_;
+        return members;
     }
 
-private:
     // Returns the members that are still unfinished.
     std::vector<Id> cancel_queued(std::span<const std::string> members) {
         constexpr std::size_t members_per_action = 1'000;
@@ -365,7 +422,7 @@ private:
             if (job.result != CancelResult::requested)
                 ended.push_back(sql::scope::of(sql::scope::job, rowq::to_string(job.id)));
         }
-        result_.requested = std::ssize(jobs) - std::ssize(ended);
+        result_.requested += std::ssize(jobs) - std::ssize(ended);
         for (const auto& [scope, promise] : workflow::Reader(store_).promises(ended)) {
             if (promise.state != ResultState::done) ++result_.cancelled;
         }
@@ -373,8 +430,8 @@ private:
 
     const Source& source_;
     const Target target_ = source_.open();
-    workflow::Store store_{target_.connection, clock_at(target_), {}, target_.table};
-    GroupCancellation result_;
+    workflow::Store store_ = workflow_store(target_);
+    CancelCounts result_;
 };
 
 [[noreturn]] void reject_argument(const TableSpec& table, std::string_view text) {
@@ -469,9 +526,23 @@ std::optional<GroupDetails> Admin::show_group(const std::string& name) const {
     return admin::WorkflowReader(admin::JobTables(source_->open())).show_group(name);
 }
 
-GroupCancellation Admin::cancel_group(
-    const std::string& name, std::chrono::milliseconds wait) const {
-    return admin::GroupCanceller(*source_).cancel(name, wait);
+CancelCounts Admin::cancel_group(const std::string& name, std::chrono::milliseconds wait) const {
+    return admin::WorkflowCanceller(*source_).cancel_group(name, wait);
+}
+
+CancelCounts Admin::cancel_with_children(const Id& id, std::chrono::milliseconds wait) const {
+    return admin::WorkflowCanceller(*source_).cancel_with_children(id, wait);
+}
+
+void Admin::remove_from_group(const std::string& name, const Id& member) const {
+    auto store = admin::workflow_store(source_->open());
+    detail::workflow::remove_from_group(store, name, member);
+    source_->wake();
+}
+
+std::vector<std::string> Admin::redrive_from_step(
+    const Id& id, const std::string& step, bool dry_run) const {
+    return admin::redrive_from_step(*source_, id, step, dry_run);
 }
 
 // Actions on many jobs.

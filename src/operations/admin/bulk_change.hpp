@@ -24,6 +24,9 @@ public:
     // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
     std::int64_t run(const std::vector<Id>& ids);
 
+    // Optional. Called in each transaction, after it has locked its jobs and before it changes them.
+    std::function<void(db::Transaction&)> with_locked_jobs;
+
 private:
     void reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const;
     [[nodiscard]] std::optional<std::vector<Id>> find_by_index(const sql::JobView& view) const;

@@ -17,15 +17,19 @@ WorkflowNode::Type type_of_scope(std::string_view scope) {
     using Type = WorkflowNode::Type;
     if (scope.starts_with(sql::scope::job)) return Type::job;
     if (scope.starts_with(sql::scope::group)) return Type::group;
+    if (scope.starts_with(sql::scope::signal)) return Type::signal;
     return scope.starts_with(sql::scope::sleep) ? Type::sleep : Type::event;
+}
+
+bool is_job_or_group(WorkflowNode::Type type) {
+    return type == WorkflowNode::Type::job || type == WorkflowNode::Type::group;
 }
 
 // Fills in what follows from a node's promise and row.
 void derive_node_state(WorkflowReader::Node& node) {
-    using Type = WorkflowNode::Type;
     auto& shown = node.shown;
     const auto& promise = node.promise;
-    if (shown.type == Type::event || shown.type == Type::sleep) {
+    if (!is_job_or_group(shown.type)) {
         node.ended = promise.has_value();
         shown.state = node.ended ? "sent" : "pending";
         return;
@@ -70,7 +74,7 @@ private:
     void expand(const std::string& scope, std::size_t width) {
         const auto& node = reader_.node(scope);
         const auto& shown = graph_.nodes.emplace_back(node.shown);
-        if (shown.type == WorkflowNode::Type::event) return;
+        if (!is_job_or_group(shown.type)) return;
         if (node.promise && !node.promise->group.empty())
             link(scope, sql::scope::of(sql::scope::group, node.promise->group), Relation::member);
         if (shown.type == WorkflowNode::Type::job)
@@ -86,12 +90,11 @@ private:
         for (const auto& wait : waits) {
             // The steps show sleeps, and how the earlier waits for events have ended.
             const auto type = type_of_scope(wait.scope);
-            if (type == WorkflowNode::Type::sleep ||
-                (type == WorkflowNode::Type::event && wait.version <= 0))
+            if (type == WorkflowNode::Type::sleep || (!is_job_or_group(type) && wait.version <= 0))
                 continue;
             link(
                 wait.scope, sql::scope::of(sql::scope::job, wait.job),
-                wait.relation == sql::Wait::Relation::awaits ? Relation::await : Relation::after);
+                wait.is_for_parent() ? Relation::after : Relation::await);
         }
     }
 
@@ -133,26 +136,56 @@ private:
     WorkflowGraph graph_;
 };
 
-// Decodes a row of sql::select_steps().
-StepInfo read_step(const workflow::StepName& name, std::span<const Value> row, Timestamp now) {
+const char* step_type_name(workflow::StepName::Type type) {
     using Type = workflow::StepName::Type;
-    using std::chrono::microseconds;
-    StepInfo step{
-        name.name,
-        name.type == Type::step    ? "step"
-        : name.type == Type::sleep ? "sleep"
-                                   : "event",
-        "done"};
-    step.recorded_at = clamped_time<microseconds>(row[3]);
-    auto value = as_text(row[1]).value_or("");
-    if (name.type == Type::sleep || name.type == Type::deadline) {
-        step.deadline = clamped_time<microseconds>(parse_number<std::int64_t>(value).value_or(0));
-        if (name.type == Type::deadline || step.deadline > now) step.state = "pending";
-    } else if (!value.empty()) {
-        step.value = std::move(value);
-    } else if (name.type == Type::event && as_bool(row[2]) != true) {
-        step.state = "timed_out";
+    switch (type) {
+    case Type::step: return "step";
+    case Type::sleep: return "sleep";
+    case Type::event:
+    case Type::event_deadline: return "event";
+    case Type::signal:
+    case Type::signal_deadline: return "signal";
+    case Type::any:
+    case Type::any_deadline: return "any";
+    default: return "await";
     }
+}
+
+// Decodes a row of sql::select_steps().
+std::optional<workflow::Record> read_record(std::span<const Value> row) {
+    sql::Promise promise{
+        .name = as_text(row[0]).value_or(""),
+        .state = static_cast<ResultState>(as_integer(row[4]).value_or(0)),
+        .note = as_text(row[5]).value_or("")};
+    if (as_bool(row[2]) == true) promise.value = as_text(row[1]).value_or("");
+    return workflow::Record::decode(std::move(promise));
+}
+
+StepInfo describe_step(const workflow::Record& record, Timestamp now) {
+    using Type = workflow::StepName::Type;
+    using State = workflow::Record::State;
+    const auto type = record.name.type;
+    StepInfo step{
+        record.name.name, step_type_name(type), record.state == State::done ? "done" : "failed"};
+    step.use = record.name.occurrence + 1;
+    const auto value = record.value.value_or("");
+    std::string_view fields = value;
+    if (type == Type::sleep || record.name.is_deadline()) {
+        step.deadline = clamped_time<std::chrono::microseconds>(workflow::take_number(fields));
+        if (type != Type::sleep || step.deadline > now) step.state = "pending";
+    } else if (record.name.deadline() && !record.value) {
+        step.state = "timed_out";
+    } else if (type == Type::any) {
+        step.value = sql::scope::display_name(workflow::take_field(fields));
+    } else if (!value.empty() && step.type != "await") {
+        step.value = record.state == State::done ? value : workflow::take_field(fields);
+    }
+    if (record.state == State::retry && record.failed_attempts > 0) {
+        step.state = "retrying";
+        step.deadline = record.retry_at;
+    }
+    step.handled = record.state == State::handled ||
+                   (record.state == State::done && step.state == "timed_out");
     return step;
 }
 
@@ -192,7 +225,7 @@ void WorkflowReader::load(const workflow::Names& scopes) {
     workflow::Names unread;
     std::vector<Id> ids;
     for (const auto& scope : scopes) {
-        const WorkflowNode shown{type_of_scope(scope), sql::scope::subject(scope)};
+        const WorkflowNode shown{type_of_scope(scope), sql::scope::display_name(scope)};
         if (!nodes_.try_emplace(scope, Node{shown}).second) continue;
         unread.push_back(scope);
         if (shown.type == WorkflowNode::Type::job) ids.emplace_back(shown.name);
@@ -237,7 +270,9 @@ void WorkflowReader::count_members(Node& group) {
 
 JobWait WorkflowReader::describe(const sql::Wait& wait) {
     const Node& target = node(wait.scope);
-    JobWait described{target.shown, target.ended, target.failed, wait.until};
+    JobWait described{
+        target.shown, target.ended, target.failed, wait.until,
+        wait.relation == sql::Wait::Relation::awaits_any};
     if (target.ended || !wait.until || wait.until > now_) return described;
     described.ended = true;
     described.target.state = target.shown.type == WorkflowNode::Type::sleep ? "done" : "timed_out";
@@ -267,30 +302,44 @@ void WorkflowReader::add_steps(
     std::optional<std::string> incarnation;
     for (const auto& row : workflow::Reader(store_).jobs({job}))
         incarnation = row.second.incarnation;
-    std::set<std::pair<std::string, std::size_t>> events;
+    std::set<std::tuple<std::string, std::string, std::size_t>> listed;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto name = workflow::StepName::parse(as_text(rows.at(i, 0)).value_or(""));
-        if (!name || name->incarnation != incarnation.value_or(name->incarnation)) continue;
-        incarnation = name->incarnation;
-        if (name->type == workflow::StepName::Type::start) continue;
-        found.more_steps = i == max_steps;
-        auto step = read_step(*name, rows.row(i), now_);
-        if (found.more_steps ||
-            (step.type == "event" && !events.emplace(name->name, name->occurrence).second))
+        const auto record = read_record(rows.row(i));
+        if (!record || record->name.incarnation != incarnation.value_or(record->name.incarnation))
             continue;
+        incarnation = record->name.incarnation;
+        found.more_steps = i == max_steps;
+        auto step = describe_step(*record, now_);
+        if (record->name.is_internal() || found.more_steps ||
+            !listed.emplace(step.type, step.name, step.use).second)
+            continue;
+        step.recorded_at = clamped_time<std::chrono::microseconds>(rows.at(i, 3));
         step.value_truncated = truncate_value(step.value, value_bytes);
         found.steps.push_back(std::move(step));
     }
     std::ranges::reverse(found.steps);
     auto waits = workflow::Reader(store_).active_waits({job});
     for (const auto& wait : waits[job]) {
-        if (wait.scope.starts_with(sql::scope::event) && !wait.until)
+        if (const auto type = type_of_scope(wait.scope); !is_job_or_group(type) && !wait.until)
             found.steps.push_back(
-                {.name = sql::scope::subject(wait.scope),
-                 .type = "event",
+                {.name = sql::scope::display_name(wait.scope),
+                 .type = std::string(to_string(type)),
                  .state = "pending",
                  .recorded_at = began_at(wait)});
     }
+}
+
+std::optional<std::string> WorkflowReader::last_handled_failure(const std::string& job) {
+    JobWorkflow found;
+    add_steps(job, 0, found);
+    std::optional<std::string> label;
+    for (const auto& step : found.steps) {
+        if (step.handled)
+            label = workflow::StepName{.occurrence = step.use - 1, .name = step.name}.label();
+        else if (step.state == "failed" || step.state == "timed_out")
+            label.reset();
+    }
+    return label;
 }
 
 std::optional<JobWorkflow> WorkflowReader::workflow_of(const Id& id, std::size_t value_bytes) {
@@ -353,7 +402,7 @@ std::optional<GroupDetails> WorkflowReader::show_group(const std::string& name) 
 namespace rowq {
 
 std::string_view to_string(WorkflowNode::Type type) noexcept {
-    return std::array{"job", "group", "event", "sleep"}[static_cast<std::size_t>(type)];
+    return std::array{"job", "group", "event", "sleep", "signal"}[static_cast<std::size_t>(type)];
 }
 
 std::string_view to_string(WorkflowGraph::Relation relation) noexcept {

@@ -1,5 +1,7 @@
 // One job: why it is not running, its workflow, its payload, its failures and its row.
-import { jobButtons } from '../actions.js';
+import {
+    cancelWithChildrenButton, jobButtons, redriveFromStepButton, removeFromGroupButton,
+} from '../actions.js';
 import { nullIf } from '../api.js';
 import {
     card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, redactionNote,
@@ -87,11 +89,13 @@ function rowCard({ columns = {}, wait_mark_column: parked }) {
 
 export function render({ job, explanation, workflow }, { query, info }) {
     const title = h('span.name', `Job ${query.get('id') ?? ''}`);
+    const group = groupCard(workflow, removeFromGroupButton(info, query.get('id'), workflow));
+    const cancelAll = cancelWithChildrenButton(info, query.get('id'), workflow);
     if (!job && workflow.result) {
         return [
-            pageHeader([title, stateBadge(workflow.result.state)]),
+            pageHeader([title, stateBadge(workflow.result.state)], cancelAll),
             h('p.muted', 'The job has left the table, and its result is kept.'),
-            graphCard(workflow), resultCard(workflow), stepsCard(workflow), groupCard(workflow),
+            graphCard(workflow), resultCard(workflow), stepsCard(workflow), group,
             redactionNote(info),
         ];
     }
@@ -106,13 +110,15 @@ export function render({ job, explanation, workflow }, { query, info }) {
         ];
     }
     return [
-        pageHeader([title, stateBadge(job.state)], jobButtons(info, job)),
+        pageHeader([title, stateBadge(job.state)], [cancelAll, ...jobButtons(info, job)]),
         workflow.error && h('p.note', `The workflow is unavailable: ${workflow.error.message}`),
         graphCard(workflow),
         h('div.columns', { 'data-key': `job ${job.id}` },
             h('div', progressCard(job), explanationCard(job, explanation, info),
-                resultCard(workflow), stepsCard(workflow), payloadCard(job), errorCard(job, info)),
-            h('div', detailsCard(job, info), groupCard(workflow), !info.redacts && rowCard(job))),
+                resultCard(workflow),
+                stepsCard(workflow, (step) => redriveFromStepButton(info, job, step)),
+                payloadCard(job), errorCard(job, info)),
+            h('div', detailsCard(job, info), group, !info.redacts && rowCard(job))),
         redactionNote(info),
     ];
 }

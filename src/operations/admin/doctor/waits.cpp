@@ -152,24 +152,28 @@ private:
                  {{"job", job}},
                  "restore rowq_waits, set the job's due time with SQL, or run: " +
                      command("cancel", job)});
-        bool all_ended = true;
+        bool all_ended = true, has_won = false;
         Timestamp ended_at = began_at(waits.front());
         for (const auto& wait : waits) {
             const Node& target = reader_.node(wait.scope);
             if (reader_.describe(wait).ended) {
                 ended_at =
                     std::max(ended_at, target.ended ? target.changed_at : wait.until.value());
+                has_won |= wait.relation == sql::Wait::Relation::awaits_any;
                 continue;
             }
             all_ended = false;
-            if (wait.until) continue;
+            // Such waits can end in another way, or by a signal, so they are part of no cycle.
+            if (wait.until || wait.relation == sql::Wait::Relation::awaits_any ||
+                target.shown.type == WorkflowNode::Type::signal)
+                continue;
             if (target.shown.type == WorkflowNode::Type::event) check_event_wait(wait);
             if (!awaited_.contains(wait.scope)) {
                 for (const auto& member : target.pending_members) reach(member);
             }
             link(scope, "waits for", wait.scope);
         }
-        if (all_ended && is_older(ended_at))
+        if ((all_ended || has_won) && is_older(ended_at))
             add(scope,
                 {"wake_overdue",
                  Severity::warning,

@@ -97,6 +97,12 @@ void add_dead(const Situation& at, Reasons& reasons, bool moved) {
         attempt = std::to_string(*last->attempt);
     else if (sql::base_state(at.job().state) == JobState::dead && at.job().attempt)
         attempt = std::to_string(*at.job().attempt);
+    auto fix = "Fix the cause, then run " + redrive + ".";
+    if (const auto& step = at.facts.handled_failure)
+        fix = fmt::format(
+            "The job has gone on after a step failed or a wait timed out. To try that again, and repeat all later "
+            "steps, run {}. If the job has died of something else, fix that and run {}.",
+            at.command(arguments + " --from-step " + shell_word(*step), at.facts.id), redrive);
     constexpr std::size_t max_error_bytes = 400;
     reasons.push_back(
         {"dead",
@@ -105,7 +111,7 @@ void add_dead(const Situation& at, Reasons& reasons, bool moved) {
              at.job().last_error
                  ? ": " + shortened(error_summary(*at.job().last_error), max_error_bytes)
                  : "; no error was recorded."),
-         "Fix the cause, then run " + redrive + ".",
+         fix,
          known_facts(
              {{"error", at.job().last_error.value_or("")},
               {"attempt", attempt},

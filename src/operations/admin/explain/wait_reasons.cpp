@@ -59,6 +59,16 @@ void add_wait(const Situation& at, Reasons& reasons, const JobWait& wait) {
         return reasons.push_back(
             {"sleeping", fmt::format("The job sleeps {}, in its step {}.", period, target.name),
              "Wait.", known_facts({{"sleep", target.name}, {"until", until}})});
+    if (target.type == WorkflowNode::Type::signal)
+        return reasons.push_back(
+            {"waiting_for_signal",
+             fmt::format("The job waits for the signal {}, {}.", target.name, period),
+             fmt::format(
+                 "Wait, or send it with {}.",
+                 at.command(
+                     "signal " + shell_word(rowq::to_string(at.facts.id)) + " " +
+                     shell_operand(target.name))),
+             known_facts({{"signal", target.name}, {"until", until}})});
     reasons.push_back(
         {"waiting_for_event",
          fmt::format("The job waits for the event {}, {}.", target.name, period),
@@ -95,14 +105,17 @@ void add_waits(const Situation& at, Reasons& reasons) {
              fmt::format(
                  "Restore rowq_waits, set its due time with SQL, or run {}.",
                  at.command("cancel", at.facts.id))});
-    const auto open = static_cast<std::size_t>(std::ranges::count(waits, false, &JobWait::ended));
-    for (std::size_t i = 0; i < std::min(open, max_named_waits); ++i)
+    auto open = static_cast<std::size_t>(std::ranges::count(waits, false, &JobWait::ended));
+    if (waits.back().ended && waits.back().suffices) open = 0;
+    for (std::size_t i = 0; i < std::min(open, max_named_waits); ++i) {
         add_wait(at, reasons, waits[i]);
+        if (waits[i].suffices && open > 1) reasons.back().message += " That alone would wake it.";
+    }
     if (open > max_named_waits)
         reasons.back().evidence.emplace_back("more_waits", std::to_string(open - max_named_waits));
     if (open > 0) return;
     const auto failed = std::ranges::find(waits, true, &JobWait::failed);
-    const auto& target = (failed == waits.end() ? waits.front() : *failed).target;
+    const auto& target = (failed == waits.end() ? waits.back() : *failed).target;
     reasons.push_back(
         {"waiting_for_worker",
          "The job's wait has ended, and a worker of its table has yet to notice.",
@@ -131,8 +144,9 @@ void add_failed_parents(const Situation& at, Reasons& reasons) {
                 at.command("explain", parent.name), at.command("redrive", parent.name));
         else if (parent.state == "failed")
             reason.fix = fmt::format(
-                "Find the failed members with {}. Redriving them revives this job too.",
-                at.command("group show " + shell_operand(parent.name)));
+                "Find the failed members with {}. Redriving them revives this job too, and so does {}.",
+                at.command("group show " + shell_operand(parent.name)),
+                at.command("group remove " + shell_operand(parent.name) + " ID"));
         reasons.push_back(std::move(reason));
     }
 }

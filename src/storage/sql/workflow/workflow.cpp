@@ -160,7 +160,7 @@ std::vector<Wait> WorkflowSql::read_waits(const db::Result& rows) {
         const auto time = clamped_time<std::chrono::microseconds>;
         found.push_back(
             {as_text(row[0]).value_or(""), as_text(row[1]).value_or(""),
-             stored_enum(row[2], Wait::Relation::after_any, Wait::Relation::after),
+             stored_enum(row[2], Wait::Relation::awaits_any, Wait::Relation::after),
              as_integer(row[3]).value_or(0), as_integer(row[4]).value_or(0),
              as_integer(row[5]) ? std::optional(time(row[5])) : std::nullopt, time(row[6]),
              time(row[7])});
@@ -208,6 +208,23 @@ Statement WorkflowSql::select_promises(Names scopes, bool with_values, Lock lock
 Statement WorkflowSql::select_promise(const Promise& key) const {
     return t_.statement(promises_where(
         "scope = " + Sql::value(key.scope) + " AND name = " + Sql::value(key.name), true));
+}
+
+Statement WorkflowSql::select_first_promise(const std::string& scope) const {
+    return t_.statement(
+        promises_where("scope = " + Sql::value(scope), true) + " ORDER BY ordinal, name LIMIT 1");
+}
+
+Statement WorkflowSql::select_promises_ending_in(
+    const std::string& scope, const std::string& end_of_name) const {
+    return t_.statement(promises_where(
+        "scope = " + Sql::value(scope) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
+}
+
+Statement WorkflowSql::last_ordinal(const std::string& scope) const {
+    return t_.statement(
+        "SELECT max(ordinal) FROM " + promises_ +
+        where({"scope = " + Sql::value(scope), in_table_}));
 }
 
 Statement WorkflowSql::select_members(const std::string& group, bool with_values) const {
@@ -287,7 +304,11 @@ Statement WorkflowSql::waits_of(Names jobs, bool only_active) const {
 }
 
 Statement WorkflowSql::parent_waits_of(const std::string& job) const {
-    return t_.statement(waits_where("job_id = " + Sql::value(job) + " AND relation + 0 > 0"));
+    return t_.statement(waits_where("job_id = " + Sql::value(job) + " AND relation + 0 IN (1, 2)"));
+}
+
+Statement WorkflowSql::active_waits_for(Names scopes) const {
+    return t_.statement(waits_where(is_named_in("scope", scopes) + " AND ticket + 0 > 0"));
 }
 
 Statement WorkflowSql::waiting_for(Names scopes) const {
@@ -370,15 +391,59 @@ Statement WorkflowSql::select_jobs(
 
 Statement WorkflowSql::select_markers(std::span<const Id> ids) const {
     std::vector<Sql> list;
-    for (std::size_t i = 0; i < std::bit_ceil(ids.size()); ++i) {
-        const Id& id = ids[std::min(i, ids.size() - 1)];
-        list.push_back(Sql::value(
-            table_.has_binary_ids() ? Value(parse_uuid(rowq::to_string(id)).value_or(Bytes()))
-                                    : parameter(id)));
-    }
+    for (std::size_t i = 0; i < std::bit_ceil(ids.size()); ++i)
+        list.push_back(id_value(ids[std::min(i, ids.size() - 1)]));
     return t_.statement(
         "SELECT " + t_.id + ", " + marked_headers(t_) + " AS rowq_headers FROM " + t_.name +
         " WHERE " + t_.id + " IN (" + separated(list, ", ") + ")");
+}
+
+Sql WorkflowSql::id_value(const Id& job) const {
+    return Sql::value(
+        table_.has_binary_ids() ? Value(parse_uuid(rowq::to_string(job)).value_or(Bytes()))
+                                : parameter(job));
+}
+
+// A claim counts its attempt, so the row shows the next one. The loss of a lock needs no test, because the
+// worker sees its connection close.
+Sql WorkflowSql::where_job_may_go_on(const Id& job, int attempt, bool reads_requests) const {
+    Sql condition = "1 = 1";
+    if (reads_requests)
+        condition = "NOT EXISTS (SELECT 1 FROM " + control_.qualified(requests_table) +
+                    where({table_key_, "job_id = " + Sql::value(rowq::to_string(job))}) + ")";
+    if (t_.uses(ClaimStrategy::lease)) {
+        Sql is_held = t_.column(Role::locked_until) + " IS NOT NULL";
+        if (t_.has(Role::attempt))
+            is_held << " AND " << t_.attempt_number()
+                    << " - 1 <= " << Sql::value(std::int64_t{attempt});
+        condition << " AND EXISTS (SELECT 1 FROM " << t_.name
+                  << where({t_.id + " = " + id_value(job), "(" + is_held + ") IS TRUE"}) << ")";
+    }
+    return control_.pick("", " FROM DUAL", "") + where({condition});
+}
+
+Statement WorkflowSql::select_if_job_may_go_on(
+    const Id& job, int attempt, bool reads_requests) const {
+    return t_.statement("SELECT 1" + where_job_may_go_on(job, attempt, reads_requests));
+}
+
+Statement WorkflowSql::add_step_if_job_may_go_on(
+    const Promise& step, const Id& job, int attempt, bool reads_requests) const {
+    Sql text = control_.pick("INSERT INTO ", "INSERT IGNORE INTO ", "INSERT INTO ") + promises_ +
+               " (" + joined(promise_columns(), ", ") + ", table_name) SELECT ";
+    for (auto& value : values(step)) text << Sql::value(std::move(value)) << ", ";
+    text << control_.job_table_key() << where_job_may_go_on(job, attempt, reads_requests)
+         << control_.pick(" ON CONFLICT DO NOTHING", "", " ON CONFLICT DO NOTHING");
+    return t_.statement(text);
+}
+
+Statement WorkflowSql::select_oldest_job() const {
+    if (!t_.has(Role::created_at))
+        return "SELECT min(changed_us) FROM " + promises_ + " WHERE scope LIKE 'steps:%' AND " +
+               in_table_;
+    return t_.statement(
+        "SELECT min(" + t_.column(Role::created_at) + ") FROM " + t_.name + " WHERE " +
+        job_state({t_}) + " <> " + std::to_string(static_cast<int>(JobState::done)));
 }
 
 Statement WorkflowSql::change_job(lifecycle::State state) const {

@@ -13,7 +13,8 @@ namespace rowq::detail::sql {
 // A scope is one of these prefixes, followed by a job's id or a name.
 namespace scope {
 inline constexpr std::string_view job = "job:", steps = "steps:", event = "event:",
-                                  group = "group:", sleep = "sleep:"; // a sleep has no promise
+                                  group = "group:", signal = "signal:",
+                                  sleep = "sleep:"; // a sleep has no promise
 
 [[nodiscard]] inline std::string of(std::string_view prefix, std::string_view subject) {
     return std::string(prefix).append(subject);
@@ -21,9 +22,24 @@ inline constexpr std::string_view job = "job:", steps = "steps:", event = "event
 [[nodiscard]] inline std::string subject(std::string_view scope) {
     return std::string(scope.substr(scope.find(':') + 1));
 }
+
+// The subject of a job's signals has two lines: their name and the job's id.
+[[nodiscard]] inline std::string of_signals(std::string_view name, std::string_view job_id) {
+    return of(signal, name).append("\n").append(job_id);
+}
+// The job that owns a result, steps or signals.
+[[nodiscard]] inline std::string job_of(std::string_view scope) {
+    return scope.starts_with(signal) ? std::string(scope.substr(scope.find('\n') + 1))
+                                     : subject(scope);
+}
+// The name or id by which a user knows it.
+[[nodiscard]] inline std::string display_name(std::string_view scope) {
+    return subject(scope.starts_with(signal) ? scope.substr(0, scope.find('\n')) : scope);
+}
 } // namespace scope
 
-// A row of rowq_promises: a job's result, a step, an event or a job group.
+// A row of rowq_promises: a job's result, an event, a signal, a job group or a step. For the
+// last, workflow::Record gives the meaning of the members.
 struct Promise {
     std::string scope = {};
     std::string name = {}; // empty except for steps; see workflow::StepName
@@ -45,9 +61,10 @@ struct Promise {
 // A row of rowq_waits. It outlasts the wait, to keep the promise from expiring.
 struct Wait {
     enum class Relation : std::uint8_t {
-        awaits,    // by the handler; also links a job to the children that its steps have pushed
-        after,     // PushOptions::after or after_group
-        after_any, // likewise, with run_anyway
+        awaits,     // by the handler; also links a job to the children that its steps have pushed
+        after,      // PushOptions::after or after_group
+        after_any,  // likewise, with run_anyway
+        awaits_any, // by the handler, which needs only one of the job's active waits to end
     };
     std::string job = {};
     std::string scope = {};
@@ -59,6 +76,10 @@ struct Wait {
     std::optional<Timestamp> until = {}; // the timeout
     Timestamp due_at = {};               // the job is not due before this, even if its wait ends
     Timestamp check_at = {};             // the timeout, or when retention looks at it next
+
+    [[nodiscard]] bool is_for_parent() const noexcept {
+        return relation == Relation::after || relation == Relation::after_any;
+    }
 };
 
 // The statements carry their values. Lists have one placeholder per element, so that they also work
@@ -99,6 +120,10 @@ public:
 
     [[nodiscard]] Statement select_promises(Names scopes, bool with_values, Lock lock = {}) const;
     [[nodiscard]] Statement select_promise(const Promise& key) const;
+    [[nodiscard]] Statement select_first_promise(const std::string& scope) const; // by ordinal
+    [[nodiscard]] Statement select_promises_ending_in(
+        const std::string& scope, const std::string& end_of_name) const;
+    [[nodiscard]] Statement last_ordinal(const std::string& scope) const;
     [[nodiscard]] Statement select_members(const std::string& group, bool with_values) const;
     // Selects the members of a group that have one of these states: the `limit` newest for each.
     [[nodiscard]] Statement sample_members(
@@ -116,6 +141,7 @@ public:
 
     [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;
     [[nodiscard]] Statement parent_waits_of(const std::string& job) const;
+    [[nodiscard]] Statement active_waits_for(Names scopes) const;
     [[nodiscard]] Statement waiting_for(Names scopes) const;   // selects the waiting jobs' ids
     [[nodiscard]] Statement needed_scopes(Names scopes) const; // those that have a wait
     // Selects the version and job of active waits, in descending order from `version`.
@@ -141,6 +167,15 @@ public:
         std::span<const Id> ids, Lock lock = {}, std::string_view from = {}) const;
     // Selects the id and marked_headers() of these jobs.
     [[nodiscard]] Statement select_markers(std::span<const Id> ids) const;
+    // A running job *may go on* unless a cancel request names it, or its lease has passed to a later attempt.
+    [[nodiscard]] Statement select_if_job_may_go_on(
+        const Id& job, int attempt, bool reads_requests) const;
+    // Like add_promises, with that condition.
+    [[nodiscard]] Statement add_step_if_job_may_go_on(
+        const Promise& step, const Id& job, int attempt, bool reads_requests) const;
+    // Selects when the oldest job that may still run was pushed: a value of created_at or, without that
+    // column, the time of the oldest step in microseconds.
+    [[nodiscard]] Statement select_oldest_job() const;
     // Applies change_to() to the job Parameter::id.
     [[nodiscard]] Statement change_job(lifecycle::State state) const;
 
@@ -154,6 +189,8 @@ private:
     [[nodiscard]] Inserts inserts(
         const std::string& table, Names columns, std::size_t key_size, Names updated,
         std::string_view condition = {}) const;
+    [[nodiscard]] Sql where_job_may_go_on(const Id& job, int attempt, bool reads_requests) const;
+    [[nodiscard]] Sql id_value(const Id& job) const;
     [[nodiscard]] Sql where_key(const Promise& promise) const;
     [[nodiscard]] Sql where_key(const Wait& wait) const;
 

@@ -44,7 +44,8 @@ Statement select_steps(
     return first_rows_of(
         w,
         "SELECT name, SUBSTR(value, 1, " + std::to_string(value_bytes) +
-            "), value IS NOT NULL, changed_us FROM " + w.control().qualified(promises_table) +
+            "), value IS NOT NULL, changed_us, state, dead_letter FROM " +
+            w.control().qualified(promises_table) +
             where({"scope = " + Sql::value(scope::of(scope::steps, job)), w.in_table()}) +
             " ORDER BY ordinal DESC",
         limit);

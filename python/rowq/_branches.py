@@ -1,0 +1,191 @@
+"""Tells the library in which thread or asyncio task a job calls a step or a wait.
+
+A failure is replayed for good once the job has gone on after it. A step in a parallel branch does
+not count as going on, so each call needs the number of its branch.
+"""
+
+import asyncio
+import contextlib
+import inspect
+import sys
+import threading
+import traceback
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextvars import ContextVar
+from types import FrameType
+from typing import Any, TypeVar
+
+from . import _native
+from ._errors import ConfigError, Interrupted
+from ._waiting import in_thread
+
+R = TypeVar("R")
+
+in_step = ContextVar("rowq.in_step", default=False)
+_TICK = 0.005  # seconds between a coroutine's checks for the end of other calls
+_THREAD_MODULES = ("threading", "concurrent.futures.thread")
+
+
+class Branches:
+    """The calls of one run of a task. `main` is its asyncio task, or the id of its thread."""
+
+    def __init__(self, job: _native.Job, main: object) -> None:
+        self._job = job
+        self._main = main
+        self._changed = threading.Condition()  # guards what follows
+        self._numbers = {main: 0}
+        self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
+        self._failure: _Failure | None = None  # the latest
+        self._is_closed = False
+
+    @contextlib.contextmanager
+    def call(self, *, blocks: bool) -> Iterator[_native.Call]:
+        """Surrounds one step or wait. `blocks`: it may wait on the calling thread."""
+        task = _current_task()
+        if in_step.get():
+            raise ConfigError("a step cannot contain a step or a wait: put one after the other")
+        with self._changed:
+            if self._is_closed:
+                raise ConfigError("the job has ended, so it can have no more steps")
+            if blocks and task and any(self._calls.values()):
+                raise ConfigError("this would block the job's coroutines: use the async method")
+            call = self._new_call(task)
+            self._calls[call] = task
+        try:
+            if task and _is_racing(task):
+                call.kill_job(
+                    "a replay cannot know who has won asyncio.wait(FIRST_COMPLETED): "
+                    "use await_for_any(), or put the race inside one step"
+                )
+            yield call
+        except Interrupted:
+            raise Interrupted(self._job.interruption or "lost") from None
+        except BaseException as error:
+            self._failure = _Failure(error)
+            raise
+        finally:
+            call.abandon_step()
+            with self._changed:
+                del self._calls[call]
+                self._changed.notify_all()
+
+    @contextlib.asynccontextmanager
+    async def acall(self) -> AsyncIterator[_native.Call]:
+        """Like `call`, for coroutines."""
+        try:
+            with self.call(blocks=False) as call:
+                yield call
+        except Interrupted:
+            await self._until_idle()  # a TaskGroup would cancel the steps that are running
+            raise
+
+    async def off_loop(
+        self,
+        call: _native.Call,
+        work: Callable[[], R],
+        waits: bool,
+        is_stored: Callable[[R], bool] = lambda _: True,
+    ) -> R:
+        """Runs a part of a call on a thread.
+
+        Once an answer is stored, a replay will see it. So the task gets it even if it is cancelled.
+        """
+        future = in_thread(work, waits)
+        try:
+            return await asyncio.shield(future)
+        except asyncio.CancelledError:
+            call.withdraw()
+            while not future.done():
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.wait([future])
+            if future.exception() or must_cancel(self._job) or not is_stored(future.result()):
+                raise
+            return future.result()
+
+    def close(self) -> None:
+        """Refuses further calls, and waits for the steps that are running."""
+        self._withdraw_waits()
+        with self._changed:
+            self._changed.wait_for(lambda: not self._calls)
+
+    async def aclose(self) -> None:
+        """Like `close`, for coroutines."""
+        self._withdraw_waits()
+        await self._until_idle()
+
+    def _withdraw_waits(self) -> None:
+        with self._changed:
+            self._is_closed = True
+            self._failure = None
+            for call in self._calls:
+                call.withdraw()
+
+    async def _until_idle(self) -> None:
+        while tasks := list(self._calls.values()):
+            for task in tasks if must_cancel(self._job) else ():
+                if task and not task.cancelling():
+                    task.get_loop().call_soon_threadsafe(task.cancel)
+            await asyncio.sleep(_TICK)
+
+    def _new_call(self, task: asyncio.Task[Any] | None) -> _native.Call:
+        branch = task or (self._main if threading.get_ident() == self._main else _work_item())
+        number = self._numbers.setdefault(branch, len(self._numbers))
+        if number == 0:
+            self._failure = None
+        is_async = isinstance(self._main, asyncio.Task)
+        follows = self._failure is not None and self._failure.may_have_started(task, is_async)
+        return _native.Call(self._job, number, follows or sys.exception() is not None)
+
+
+class _Failure:
+    """Remembers which branches existed when a call failed."""
+
+    def __init__(self, error: BaseException) -> None:
+        self._error = error
+        self._tasks = asyncio.all_tasks() if _current_task() else set()
+        self._pools = set(map(_pool_of, threading.enumerate()))
+        self._frames = {*_stack(), *_frames_of(error)}
+
+    def may_have_started(self, task: asyncio.Task[Any] | None, in_async_job: bool) -> bool:
+        """Whether the calling branch may have been started because of this failure."""
+        if task:
+            return task not in self._tasks
+        was_joined = not self._frames.issuperset(_frames_of(self._error))
+        is_new = in_async_job or _pool_of(threading.current_thread()) not in self._pools
+        return was_joined and is_new
+
+
+def must_cancel(job: _native.Job) -> bool:
+    return job.interruption not in ("", "stopping")
+
+
+def _current_task() -> asyncio.Task[Any] | None:
+    with contextlib.suppress(RuntimeError):
+        return asyncio.current_task()
+    return None
+
+
+def _stack() -> list[FrameType]:
+    return [frame for frame, _ in traceback.walk_stack(inspect.currentframe())]
+
+
+def _frames_of(error: BaseException) -> list[FrameType]:
+    return [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+
+
+def _work_item() -> FrameType:
+    """A pool runs many branches on one thread. Each has its own outermost frame."""
+    return [one for one in _stack() if one.f_globals.get("__name__") not in _THREAD_MODULES][-1]
+
+
+def _pool_of(thread: threading.Thread) -> str:
+    return thread.name.rpartition("_")[0] or thread.name
+
+
+def _is_racing(task: asyncio.Task[Any]) -> bool:
+    """asyncio has no public way to ask who waits for a task."""
+    return any(
+        inspect.getclosurevars(callback).nonlocals.get("return_when") == asyncio.FIRST_COMPLETED
+        for callback, _ in getattr(task, "_callbacks", None) or ()
+        if getattr(callback, "__qualname__", "") == "_wait.<locals>._on_completion"
+    )

@@ -1,0 +1,121 @@
+"""Runs the function of a durable step."""
+
+import asyncio
+import contextlib
+import functools
+import inspect
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any, ParamSpec, TypeVar, cast
+
+from . import _native
+from ._branches import Branches, in_step
+from ._errors import ConfigError, DeadLetter, EncodeError, RetryAfter, Snooze
+from ._replay import describe_call, describe_exception, rebuild_exception
+from ._values import Duration, checked_name, decode, encode, microseconds
+
+P = ParamSpec("P")
+R = TypeVar("R")
+Exceptions = type[Exception] | tuple[type[Exception], ...]
+
+
+class Steps:
+    """Runs steps that have retries of their own; see `Delivery.using`."""
+
+    def __init__(
+        self,
+        branches: Branches,
+        max_attempts: int,
+        backoff: tuple[Duration, Duration],
+        retry_on: Exceptions,
+    ) -> None:
+        if not isinstance(backoff, (tuple, list)) or len(backoff) != 2:
+            raise ConfigError("backoff must be the first and the longest delay, such as (1, 3600)")
+        self._branches = branches
+        self._retry_on = retry_on
+        self._waits = max_attempts != 1
+        self._options = {
+            "max_attempts": max_attempts,
+            "backoff": microseconds(backoff[0], "backoff"),
+            "max_backoff": microseconds(backoff[1], "backoff"),
+        }
+
+    def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
+        """Like `Delivery.step`."""
+        options = self._options_for(function, args, kwargs)
+        with self._branches.call(blocks=self._waits) as call:
+            stored = call.begin_step(checked_name(name), options)
+            while stored is None:
+                try:
+                    with _inside_step():
+                        value = function(*args, **kwargs)
+                except Exception as error:
+                    if not self._is_retried(call, error):
+                        raise
+                else:
+                    stored = _finish(call, name, value)
+            return cast(R, _replayed(stored))
+
+    async def astep(
+        self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R:
+        """Like `Delivery.astep`."""
+        options = self._options_for(function, args, kwargs)
+        async with self._branches.acall() as call:
+
+            def run(work: Callable[..., Any], *arguments: object) -> Awaitable[Any]:
+                bound = functools.partial(work, *arguments)
+                return self._branches.off_loop(call, bound, self._waits, _is_stored)
+
+            stored = await run(call.begin_step, checked_name(name), options)
+            while stored is None:
+                try:
+                    with _inside_step():
+                        called = function(*args, **kwargs)
+                        value = await called if inspect.isawaitable(called) else called
+                except Exception as error:
+                    if not await run(self._is_retried, call, error):
+                        raise
+                else:
+                    stored = await run(_finish, call, name, value)
+            if isinstance(stored, tuple) and not stored[1]:
+                await asyncio.sleep(1)  # a TaskGroup that has cancelled the step does so again
+            return cast(R, _replayed(stored))
+
+    def _options_for(self, function: object, args: Any, kwargs: Any) -> dict[str, Any]:
+        arguments, are_inferred = describe_call(function, args, kwargs)
+        return {**self._options, "arguments": arguments, "arguments_are_inferred": are_inferred}
+
+    def _is_retried(self, call: _native.Call, error: Exception) -> bool:
+        delay = microseconds(error.delay, "the delay") if isinstance(error, RetryAfter) else -1
+        is_final = isinstance(error, (DeadLetter, Snooze)) or not isinstance(error, self._retry_on)
+        return call.fail_step(*describe_exception(error), is_final and delay < 0, delay)
+
+
+def _is_stored(answer: object) -> bool:
+    """The other two answers ask for an attempt of the step."""
+    return answer is not None and answer is not True
+
+
+def _finish(call: _native.Call, name: str, value: object) -> bytes:
+    try:
+        text = encode(value, f'the value of the step "{name}"')
+    except EncodeError as error:  # the work is done, so the task must not compensate for it
+        call.kill_job(str(error))
+    return call.finish_step(text)
+
+
+def _replayed(stored: bytes | tuple[str, str, str, str]) -> Any:
+    """A failure without a type is that of a step that was cancelled, most likely by a timeout."""
+    if isinstance(stored, bytes):
+        return decode(stored)
+    message, classes, state, hint = stored
+    raise rebuild_exception(message, classes or "TimeoutError", state, hint)
+
+
+@contextlib.contextmanager
+def _inside_step() -> Iterator[None]:
+    token = in_step.set(True)
+    try:
+        yield
+    finally:
+        in_step.reset(token)

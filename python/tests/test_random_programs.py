@@ -1,0 +1,100 @@
+"""Runs random workflow programs while workers are killed, and jobs are cancelled and redriven."""
+
+import itertools
+import os
+import random
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from conftest import BIN, SOON, command, on
+
+WORKER = """
+import random_programs, rowq, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+with rowq.Worker(random_programs.app, rowq.WorkerOptions(workers=20, lease=10)):
+    signal.sigwait([signal.SIGTERM])
+"""
+
+
+def check(log, path, killed):
+    assert {step for _, step, _, _ in log} == set(path), "its runs have taken different paths"
+    latest, values = {}, {}
+    for what, step, value, process in log:
+        if what == "saw":
+            assert values.setdefault(step, value) == value, f"{step} has had two values"
+        elif what == "began" and step in latest:
+            end, by = latest[step]
+            assert step not in values, f"{step} has run after its value was used"
+            assert end in ("failed", "cancelled") or int(by) in killed, f"{step} has run twice"
+        latest[step] = what, process
+
+
+def run_programs(app, start, seeds):
+    sys.modules.pop("random_programs", None)  # its app has the database of an earlier test
+    import random_programs as programs
+
+    Path("logs").mkdir()
+    chance, killed = random.Random(seeds[0]), set()
+    jobs = dict(
+        zip(seeds, programs.app.push_many(map(programs.program.prepare, seeds)), strict=True)
+    )
+    unsignalled = [(seed, n) for n in range(programs.SIGNALS) for seed in seeds if n < seed % 4]
+    programs.app.close()
+    workers = [start("python", "-c", WORKER) for _ in range(2)]
+    progress_at, size = time.monotonic(), 0
+    for turn in itertools.count():
+        app.send_event(str(chance.randrange(programs.EVENTS)))
+        for seed, number in unsignalled[turn * 40 : (turn + 1) * 40]:
+            app.job(jobs[seed].id).signal("number", number)
+        time.sleep(chance.random() / 2)  # varies the interleaving
+        latest = sorted(os.scandir("logs"), key=lambda file: file.stat().st_mtime)
+        if turn < 15 + len(seeds) // 10:
+            busy = [int(file.name) for file in latest[-3:] if file.name.isdigit()]
+            victims = [str(jobs[seed].id) for seed in [*busy, chance.choice(seeds)] if seed in jobs]
+            subprocess.run([BIN / "rowq", "cancel", "--timeout=0s", *victims], capture_output=True)
+            if turn % 4 == 3:
+                victim = workers.pop(0)
+                victim.send_signal(chance.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM]))
+                if victim.wait(SOON) != 0:
+                    killed.add(victim.pid)
+                workers.append(start("python", "-c", WORKER))
+        for state in ("dead", "cancelled"):
+            command("rowq", "redrive", "--state", state)
+        if not (left := command("rowq", "ls", "--json", "--limit", 1)):
+            break
+        steps = sum(Path(file).read_text().count("began") for file in latest)
+        if steps != size:
+            progress_at, size = time.monotonic(), steps
+        assert time.monotonic() - progress_at < SOON, f"this job makes no progress: {left}"
+    for seed, job in jobs.items():
+        try:
+            check(programs.read_log(seed), app.job(job.id).result(0), killed)
+        except AssertionError as error:
+            error.add_note(f"seed {seed}: {programs.generate(seed)}")
+            raise
+
+
+@on("postgres")
+def test_some_programs(app, start):
+    command("rowq", "init", "--claim", "advisory")
+    run_programs(app, start, range(40))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("server", "claim", "first_seed"),
+    [
+        ("postgres", "lease", 0),
+        ("sqlite", "lease", 500),
+        ("mariadb", "advisory", 1_000),
+        ("mysql", "row-lock", 1_500),
+    ],
+)
+def test_2000_programs(app, start, claim, first_seed):
+    command("rowq", "init", "--claim", claim)
+    run_programs(app, start, range(first_seed, first_seed + 500))

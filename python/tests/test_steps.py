@@ -1,0 +1,301 @@
+"""Workflow code as a user would write it."""
+
+import asyncio
+import contextlib
+import errno
+import json
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+import rowq
+from conftest import SOON, command, eventually, on
+
+
+class Declined(Exception):
+    def __init__(self, *, code):
+        super().__init__()
+        self.code = code
+        self.response = SimpleNamespace(status_code=402, reason="no funds")
+
+    def __str__(self):
+        return self.response.reason
+
+
+class Trace(list):
+    def do(self, name, failures=0):
+        self.append(name)
+        if self.count(name) <= failures:
+            raise Declined(code=name)
+
+
+@pytest.fixture
+def trace():
+    return Trace()
+
+
+@pytest.fixture
+def run(app):
+    """A decorator that pushes its function as a task, starts a worker and returns the job."""
+    with contextlib.ExitStack() as stack:
+
+        def start(function):
+            job = app.task(
+                function, keep_result=True, max_attempts=3, backoff=(0.001, 0.001)
+            ).push()
+            start.worker = stack.enter_context(rowq.Worker(app, rowq.WorkerOptions(workers=4)))
+            return job
+
+        yield start
+
+
+def dies(job, words):
+    with pytest.raises(rowq.JobFailedError, match=words):
+        job.result(SOON)
+
+
+def waits(job):
+    eventually(lambda: job.show().state == "waiting")
+
+
+def test_no_step_starts_after_a_cancel_or_a_stop(run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        with contextlib.suppress(BaseException):
+            job.step("cancel", command, "rowq", "cancel", job.id, "--timeout", "0s")
+            job.step("slow", lambda: [trace.do("slow"), eventually(lambda: job.stop_requested)])
+            job.step("next", trace.do, "next")
+
+    dies(flow, "cancelled")
+    assert trace == []
+    command("rowq", "redrive", flow.id)
+    eventually(lambda: trace)
+    run.worker.stop()
+    assert trace == ["slow"] and flow.show().attempt == 1
+
+
+@on()
+def test_a_caught_failure_is_replayed_with_its_class(run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        with pytest.raises(FileNotFoundError, match="/missing") as raised:
+            job.step("read", open, "/missing")
+        assert raised.value.errno == errno.ENOENT
+        with pytest.raises(json.JSONDecodeError):
+            job.step("parse", json.loads, "{")
+        try:
+            job.step("charge", trace.do, "charge", 1)
+        except Declined as error:
+            job.step("release", trace.do, f"{error.code} {error.response.status_code} {error}")
+            job.sleep("nap", 0.2)
+            raise
+        job.step("ship", trace.do, "ship")
+
+    dies(flow, "--from-step charge")
+    assert trace == ["charge", "charge 402 no funds"] and flow.show().attempt == 1
+
+
+def test_the_fate_of_a_child_is_replayed(app, run, trace):
+    child = app.task(lambda: trace.do("child", 1), kind="child", max_attempts=1)
+
+    @run
+    def flow():
+        job = rowq.current_job()
+        [result] = job.wait_for(job.push("child", [child.prepare()]))
+        job.step(result.state, trace.do, result.state)
+        job.wait_for_event("go")
+
+    eventually(lambda: "dead" in trace)
+    waits(flow)
+    command("rowq", "redrive")
+    app.job(2).result(SOON)
+    app.send_event("go")
+    flow.result(SOON)
+    assert trace == ["child", "dead", "child"]
+
+
+async def task_group(*coroutines):
+    async with asyncio.TaskGroup() as group:
+        for one in coroutines:
+            group.create_task(one)
+
+
+@pytest.mark.parametrize("together", [asyncio.gather, task_group])
+def test_a_wait_neither_repeats_nor_prevents_a_parallel_step(app, run, trace, together):
+    @run
+    async def flow():
+        job, slept = rowq.current_job(), asyncio.Event()
+
+        async def charge():
+            trace.do("charge")
+            await slept.wait()
+
+        async def sleeps():
+            for _ in range(3):
+                await job.asleep("nap", 0.4)
+            slept.set()
+
+        await together(sleeps(), job.astep("charge", charge))
+        await together(job.await_for_event("reply"), job.astep("ask", trace.do, "ask"))
+
+    waits(flow)
+    assert trace == ["charge", "ask"]
+    app.send_event("reply")
+    flow.result(SOON)
+    assert trace == ["charge", "ask"]
+
+
+def test_only_the_parallel_step_that_failed_runs_again(run, trace):
+    @run
+    async def flow():
+        job, started = rowq.current_job(), asyncio.Event()
+
+        async def fails():
+            await (started.wait() if job.attempt == 1 else asyncio.sleep(0))
+            trace.do("a", 1)
+
+        async def slow():
+            trace.do("b")
+            started.set()
+            await asyncio.sleep(0.5)
+
+        await asyncio.gather(job.astep("a", fails), job.astep("b", slow))
+
+    flow.result(SOON)
+    assert trace == ["b", "a", "a"]
+
+
+def test_the_next_item_of_a_pool_is_no_compensation(run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        with ThreadPoolExecutor(1) as pool:
+            for one in [pool.submit(job.step, n, trace.do, n, n == "a") for n in "abc"]:
+                one.result()
+
+    flow.result(SOON)
+    assert trace == [*"abca"]
+
+
+def test_a_compensation_in_new_branches_is_one(run, trace):
+    @run
+    async def flow():
+        job = rowq.current_job()
+        try:
+            await asyncio.gather(job.astep("charge", trace.do, "charge", 1))
+        except Declined:
+            await asyncio.gather(job.astep("release", trace.do, "release"))
+            raise
+
+    dies(flow, "no funds")
+    assert trace == ["charge", "release"]
+
+
+def test_a_timeout_around_a_step_is_replayed(run, trace):
+    @run
+    async def flow():
+        job = rowq.current_job()
+
+        async def charge():
+            trace.do("charge")
+            limit.reschedule(0)
+            await asyncio.Event().wait()
+
+        with pytest.raises(TimeoutError):
+            async with asyncio.timeout(SOON) as limit:
+                await job.astep("charge", charge)
+        await job.asleep("nap", 0.2)
+
+    flow.result(SOON)
+    assert trace == ["charge"]
+
+
+@on()
+def test_races_and_signals(app, run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        first = job.wait_for_any("verdict", events=["approved", "rejected"], timeout=3600)
+        while (verdict := job.wait_for_signal("review")) != "ok":
+            job.step("mail", trace.do, [first.name, first.value, verdict])
+        job.wait_for_event("rejected")
+
+    waits(flow)
+    app.send_event("rejected", 7)
+    for verdict in (1, 2, "ok"):
+        flow.signal("review", verdict)
+    dies(flow, "use a signal")
+    assert trace == [["rejected", 7, 1], ["rejected", 7, 2]]
+
+
+def test_a_race_in_asyncio_is_refused(run):
+    @run
+    async def flow():
+        tasks = [asyncio.create_task(rowq.current_job().await_for_event(name)) for name in "ab"]
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+
+    dies(flow, "await_for_any")
+
+
+def test_retries(app, run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        for name in "abcdef":
+            job.step(name, trace.do, name, 1)
+        job.using(max_attempts=5, backoff=(0.01, 0.1)).step("own", trace.do, "x", 4)
+        with pytest.raises(Declined):
+            job.using(max_attempts=5, retry_on=OSError).step("other", trace.do, "y", 1)
+        job.wait_for_event("paid", 0.05)
+
+    dies(flow, "not sent in time")
+    app.send_event("paid")
+    command("rowq", "redrive")
+    flow.result(SOON)
+    assert trace == [*"aabbccddeeffxxxxxy"]
+
+
+@pytest.mark.parametrize("in_closure", [False, True])
+def test_a_loop_over_what_is_left_fails_clearly(run, trace, in_closure):
+    unmailed = [*"abcde"]
+
+    def mail(user):
+        trace.do(user, user == "b")
+        unmailed.remove(user)
+
+    @run
+    def flow():
+        job, client = rowq.current_job(), threading.Lock()
+        attempt = job.attempt
+        job.step("one use may capture anything", lambda: attempt)
+        for n in [1, 2] if attempt == 1 else [2, 1]:
+            assert job.step("any order", lambda n, _: n, n, client) == n
+        for user in unmailed.copy():
+            job.step("mail", *([lambda user=user: mail(user)] if in_closure else [mail, user]))
+
+    dies(flow, 'step "mail" was stored for other arguments')
+
+
+def test_an_event_outlasts_a_long_sleep(app, rowq_queue):
+    @app.task(keep_result=True)
+    def flow():
+        rowq.current_job().sleep("trial", timedelta(days=14))
+        return rowq.current_job().wait_for_event("paid", 0)
+
+    queue = rowq_queue(app)
+    job = flow.push()
+    app.send_event("paid", 5)
+    for _ in range(4):
+        queue.run(skip_delays=False, timeout=SOON)
+        queue.advance(timedelta(days=5))
+    assert job.result(0) == 5
+
+
+def test_the_saga_example(url):
+    command("python", Path(__file__).parents[1] / "examples/saga.py")

@@ -1,0 +1,117 @@
+#include "features/workflow/journal.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+namespace {
+
+// Adds a failure to `changes` unless it is stored in this state.
+void change_failure(Record& failure, Record::State state, std::vector<Record>& changes) {
+    if (failure.state == state && failure.stored_as == failure.ended) return;
+    failure.state = state;
+    changes.push_back(failure);
+    failure.stored_as = failure.ended;
+}
+
+} // namespace
+
+Journal::Journal(std::string incarnation, std::vector<Record> stored)
+    : incarnation_(std::move(incarnation)) {
+    for (auto& record : stored) {
+        if (record.name.incarnation == incarnation_) add(std::exchange(record, {}));
+    }
+}
+
+void Journal::add(const Record& stored) {
+    constexpr std::int64_t max_position = INT64_MAX - INT32_MAX; // rows are untrusted
+    last_position_ = std::max(last_position_, std::min(stored.ended, max_position));
+    auto& uses = uses_[{stored.name.type, stored.name.name}];
+    uses.unused[stored.name.occurrence] = stored;
+    if (!stored.arguments.empty())
+        uses.by_arguments.emplace(stored.arguments, stored.name.occurrence);
+}
+
+std::optional<Record> Journal::find(const StepName& name) const {
+    const auto uses = uses_.find({name.type, name.name});
+    if (uses == uses_.end() || !uses->second.unused.contains(name.occurrence)) return std::nullopt;
+    return uses->second.unused.at(name.occurrence);
+}
+
+std::int64_t Journal::next_position(std::int64_t serial) {
+    return last_position_ = std::max(last_position_ + 1, serial);
+}
+
+// Arguments come before the order, so that a loop over a set finds each item's own record.
+std::optional<Record> Journal::next(
+    StepName::Type type, const std::string& name, const Arguments& arguments,
+    const Branch& branch) {
+    branches_.try_emplace(branch.id, branches_.size());
+    auto& uses = uses_[{type, name}];
+    while (uses.taken_early.erase(uses.next) > 0) ++uses.next;
+    const bool is_only_use = uses.next == 0 && uses.taken_early.empty() && uses.unused.size() == 1;
+
+    auto occurrence = uses.next;
+    const auto in_turn = uses.unused.find(occurrence);
+    const bool in_turn_fits_any = in_turn != uses.unused.end() && in_turn->second.arguments.empty();
+    if (const auto same = uses.by_arguments.lower_bound({arguments.hash, 0});
+        same != uses.by_arguments.end() && same->first == arguments.hash && !in_turn_fits_any)
+        occurrence = same->second;
+    uses.taken_early.insert(occurrence);
+
+    Record record{.name = {incarnation_, type, occurrence, name}, .state = Record::State::retry};
+    if (auto stored = uses.unused.extract(occurrence)) record = std::move(stored.mapped());
+    uses.by_arguments.erase({record.arguments, occurrence});
+    if (record.state == Record::State::retry) {
+        record.arguments = arguments.hash;
+        return record;
+    }
+    const bool differ =
+        !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
+    if (differ && !(arguments.are_inferred && is_only_use)) return std::nullopt;
+    if (record.state == Record::State::seen) open_failure(record, branch);
+    if (record.state == Record::State::handled) branches_with_failures_.insert(branch.id);
+    return record;
+}
+
+void Journal::open_failure(Record failure, const Branch& branch) {
+    branches_with_failures_.insert(branch.id);
+    open_.push_back({std::move(failure), branch.id, branches_.size()});
+}
+
+bool Journal::acts_on(const Branch& branch, const OpenFailure& failure) const {
+    if (branch.id == failure.branch || branch.id == Branch::main) return true;
+    // A branch that handles a failure without having had one has joined another branch.
+    if (branch.handles_failure && !branches_with_failures_.contains(branch.id)) return true;
+    // The main branch may have started this branch because of its failure.
+    return failure.branch == Branch::main && branches_.at(branch.id) >= failure.earlier_branches;
+}
+
+std::vector<Record> Journal::before_new_work(const Branch& branch) {
+    using enum Record::State;
+    std::vector<Record> changes;
+    for (auto& failure : open_)
+        change_failure(failure.record, acts_on(branch, failure) ? handled : seen, changes);
+    std::erase_if(
+        open_, [](const OpenFailure& one) { return one.record.state == Record::State::handled; });
+    return changes;
+}
+
+Journal::Changes Journal::settle(lifecycle::Event event) {
+    using Event = lifecycle::Event;
+    auto state = Record::State::retry;
+    if (event == Event::wait) state = Record::State::seen;
+    if (event == Event::ack || event == Event::drop) state = Record::State::handled;
+    Changes changes;
+    for (auto& failure : std::exchange(open_, {})) {
+        change_failure(failure.record, state, changes.stored);
+        // A redrive begins the wait anew, and so finds an event that has come late. A retry does not,
+        // because that would multiply the timeout by the job's attempts.
+        const auto name = failure.record.name.deadline();
+        if (auto deadline = name && event == Event::die ? find(*name) : std::nullopt)
+            changes.removed.push_back(std::move(*deadline));
+    }
+    return changes;
+}
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,145 @@
+#include "features/workflow/repairs.hpp"
+
+#include "features/workflow/signals.hpp"
+#include "features/workflow/wake_pass.hpp"
+#include "features/workflow/wakeups.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+namespace {
+
+// Returns those of the latest job with this id, oldest first.
+std::vector<Record> read_records(Store& store, Reader& reader, const std::string& job) {
+    std::vector<Record> records;
+    for (auto& row : WorkflowSql::read_promises(reader.read(
+             store.statements().select_promises(Names{scope::of(scope::steps, job)}, true)))) {
+        auto record = Record::decode(std::move(row));
+        if (record && !record->name.is_internal()) records.push_back(std::move(*record));
+    }
+    std::ranges::sort(records, {}, &Record::ended);
+    const auto latest = records.empty() ? "" : records.back().name.incarnation;
+    std::erase_if(records, [&](const Record& one) { return one.name.incarnation != latest; });
+    return records;
+}
+
+// Puts the signals that these waits have consumed in front of the unconsumed ones.
+void requeue_signals(
+    Store& store, Reader& reader, const std::string& job, const std::vector<Record>& waits,
+    Effects& changes) {
+    std::map<std::string, std::int64_t> first_ordinals;
+    for (auto wait = waits.rbegin(); wait != waits.rend(); ++wait) {
+        if (!wait->value) continue;
+        std::string_view value = *wait->value;
+        std::string signals;
+        if (wait->name.type == StepName::Type::signal)
+            signals = scope::of_signals(wait->name.name, job);
+        if (wait->name.type == StepName::Type::any) signals = take_field(value);
+        if (!signals.starts_with(scope::signal)) continue;
+        if (!first_ordinals.contains(signals)) {
+            for (const auto& first : WorkflowSql::read_promises(
+                     reader.read(store.statements().select_first_promise(signals))))
+                first_ordinals[signals] = std::max<std::int64_t>(first.ordinal, INT32_MIN);
+        }
+        std::ranges::move(
+            queue_signal(
+                store, signals, wait->name.incarnation, --first_ordinals[signals],
+                std::string(value)),
+            std::back_inserter(changes));
+    }
+}
+
+// A redrive returns a job that was cancelled during a wait to that wait. A sleep that is over takes its place.
+void cut_wait_short(Store& store, Reader& reader, const std::string& job, Effects& changes) {
+    const auto waits = reader.active_waits({job})[job];
+    if (waits.empty() || waits.front().is_for_parent()) return;
+    const auto& sql = store.statements();
+    changes.push_back(store.bound(sql.end_waits(job, store.now() + recheck_interval)));
+    changes.push_back(Store::insert(
+        sql.replace_waits, Wait{
+                               .job = job,
+                               .scope = scope::of(scope::sleep, "redrive"),
+                               .version = store.next_serial(),
+                               .until = Timestamp()}));
+}
+
+} // namespace
+
+Rewind plan_rewind(Store& store, Reader reader, const std::string& job, const std::string& step) {
+    auto records = read_records(store, reader, job);
+    const auto is_named = [&](const Record& one) {
+        return one.name.label() == step || one.name.label() + "#1" == step;
+    };
+    if (std::ranges::none_of(records, is_named))
+        store.reject(
+            printable(fmt::format(
+                R"(job {0} has stored no step "{1}": "rowq show {0}" lists its steps)", job, step)),
+            ErrorCode::not_found);
+    const auto first = std::ranges::find_if(
+        records, [&](const Record& one) { return is_named(one) && !one.name.is_deadline(); });
+    const auto end = first != records.end() ? first->ended : INT64_MAX;
+    std::erase_if(records, [&](const Record& one) { return !is_named(one) && one.began <= end; });
+    Rewind rewind;
+    for (const auto& record : records) {
+        rewind.changes.push_back(store.remove_record(job, record));
+        if (!record.name.is_deadline() || end == INT64_MAX)
+            rewind.forgotten.push_back(record.name.label());
+    }
+    std::erase_if(records, is_named); // an operator who names a signal's wait wants another answer
+    requeue_signals(store, reader, job, records, rewind.changes);
+    cut_wait_short(store, reader, job, rewind.changes);
+    return rewind;
+}
+
+Names children_of(Store& store, const Names& job_scopes, const std::set<std::string>& family) {
+    const auto& sql = store.statements();
+    Names jobs;
+    for (const auto& one : job_scopes) jobs.push_back(scope::subject(one));
+    std::set<std::string> found;
+    for_each_page(jobs, [&](auto page) {
+        for (const auto& wait : WorkflowSql::read_waits(store.read(sql.waits_of(page, false)))) {
+            const bool is_work =
+                wait.scope.starts_with(scope::job) || wait.scope.starts_with(scope::group);
+            if (is_work && !wait.is_for_parent() && !family.contains(wait.scope))
+                found.insert(wait.scope);
+        }
+    });
+    Names children(found.begin(), found.end());
+    std::set<std::string> spared;
+    for_each_page(children, [&](auto page) {
+        for (const auto& wait : WorkflowSql::read_waits(store.read(sql.active_waits_for(page)))) {
+            const auto waiter = scope::of(scope::job, wait.job);
+            if (wait.is_for_parent() || family.contains(waiter) || found.contains(waiter) ||
+                spared.contains(wait.scope))
+                continue;
+            for (const auto& row : Reader(store).jobs({wait.job})) {
+                if (!lifecycle::has_ended(row.second.state)) spared.insert(wait.scope);
+            }
+        }
+    });
+    for (const auto& reused : Reader(store).jobs_without_result(children)) spared.insert(reused);
+    std::erase_if(children, [&](const std::string& one) { return spared.contains(one); });
+    return children;
+}
+
+void remove_from_group(Store& store, const std::string& group, const Id& member) {
+    store.check_name("a job group", group);
+    const auto job = store.key_of(member), changed = scope::of(scope::group, group);
+    Effects changes{store.bound(store.statements().leave_group(
+        {.scope = scope::of(scope::job, job), .group = group}, store.now()))};
+    wake_waiters(store, changed, changes);
+    if (store.write(changes).front().affected == 0)
+        store.reject(
+            printable(fmt::format(
+                R"(job {} is not a member of the job group "{}": see "rowq group show")", job,
+                group)),
+            ErrorCode::not_found);
+    resolve_now(store, {changed});
+}
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,25 @@
+// What an operator's repairs of a workflow read and change. rowq::Admin has their contracts.
+#pragma once
+
+#include "features/workflow/reader.hpp"
+
+namespace rowq::detail::workflow {
+
+struct Rewind {
+    Names forgotten = {}; // see StepName::label()
+    Effects changes = {};
+};
+
+// Plans Admin::redrive_from_step(). To make the changes, read in the transaction that has locked the job's row and
+// redrives it. Throws `not_found`.
+[[nodiscard]] Rewind plan_rewind(
+    Store& store, Reader reader, const std::string& job, const std::string& step);
+
+// Returns the scopes of the jobs and groups that these jobs have pushed or awaited. Leaves out those in `family`,
+// and those for which the handler of a job outside it is waiting.
+[[nodiscard]] Names children_of(
+    Store& store, const Names& job_scopes, const std::set<std::string>& family);
+
+void remove_from_group(Store& store, const std::string& group, const Id& member);
+
+} // namespace rowq::detail::workflow

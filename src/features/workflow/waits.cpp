@@ -1,0 +1,344 @@
+#include "features/workflow/waits.hpp"
+
+#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "features/workflow/signals.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace rowq::detail::workflow {
+
+using sql::WorkflowSql;
+
+namespace {
+
+Timestamp recorded_time(std::string_view value) {
+    return clamped_time<std::chrono::microseconds>(take_number(value));
+}
+
+// Empty if all jobs are done. The errors share the room of one value.
+std::string encode_failed_jobs(const std::vector<JobResult>& results) {
+    const auto failed =
+        results.size() -
+        static_cast<std::size_t>(std::ranges::count(results, ResultState::done, &JobResult::state));
+    std::string fields;
+    for (const auto& one : results) {
+        if (one.state == ResultState::done) continue;
+        fields += as_field(rowq::to_string(one.id)) +
+                  as_field(std::to_string(static_cast<int>(one.state))) +
+                  as_field(std::to_string(
+                      one.ended_at.value_or(Timestamp()).time_since_epoch().count())) +
+                  as_field(one.error.substr(0, max_value_bytes / failed));
+    }
+    return fields;
+}
+
+// Gives the jobs that had failed the results that they had then.
+std::vector<JobResult> as_recorded(std::vector<JobResult> results, std::string_view failed_jobs) {
+    std::map<std::string, JobResult> failed;
+    while (!failed_jobs.empty()) {
+        auto& one = failed[take_field(failed_jobs)];
+        one.state = static_cast<ResultState>(std::clamp<std::int64_t>(
+            take_number(failed_jobs), 0, static_cast<int>(ResultState::expired)));
+        one.ended_at = recorded_time(take_field(failed_jobs));
+        one.error = take_field(failed_jobs);
+    }
+    for (auto& one : results) {
+        const auto found = failed.find(rowq::to_string(one.id));
+        if (found == failed.end()) continue;
+        found->second.id = one.id;
+        one = found->second;
+    }
+    return results;
+}
+
+std::vector<JobResult> present_results(Store& store, const Names& scopes) {
+    Reader reader(store);
+    return reader.results(scopes, reader.promises(scopes, true));
+}
+
+// An await has no name of its own, so it is named after its jobs.
+std::string name_of_await(const Names& scopes) {
+    std::set<std::string> jobs;
+    for (const auto& one : scopes) jobs.insert(scope::subject(one));
+    const auto list = fmt::format("{}", fmt::join(jobs, ","));
+    constexpr std::size_t max_readable_bytes = 80;
+    if (list.size() <= max_readable_bytes) return list;
+    return fmt::format(
+        "{} jobs {:x}", jobs.size(), static_cast<std::uint64_t>(claim::lock_number({list})));
+}
+
+} // namespace
+
+// A negative duration is that of a wait until a time that has passed by now.
+std::string Waiter::time_after(std::string_view what, std::chrono::milliseconds duration) const {
+    duration = std::max(duration, {});
+    store_.check_duration(what, duration);
+    return std::to_string((store_.now() + duration).time_since_epoch().count());
+}
+
+void Waiter::sleep(std::string_view name, std::chrono::milliseconds duration) {
+    store_.check_name("a sleep", name);
+    auto end = time_after("a sleep", duration);
+    Call call(run_, branch_, StepName::Type::sleep, name);
+    if (!call.is_replay()) {
+        call.begin();
+        call.succeed(std::move(end));
+    }
+    call.sleep_until(recorded_time(call.record.value.value_or("")));
+}
+
+std::string Waiter::scope_of(const WaitTarget& target) const {
+    if (target.type == WaitTarget::Type::job)
+        return scope::of(scope::job, store_.key_of(target.name));
+    if (target.type == WaitTarget::Type::signal)
+        return signal_scope(store_, run_->key, target.name);
+    store_.check_name("an event", target.name);
+    return scope::of(scope::event, target.name);
+}
+
+std::optional<std::string> Waiter::wait_for(const WaitTarget& event_or_signal, Timeout timeout) {
+    const Names scopes{scope_of(event_or_signal)};
+    const bool is_event = event_or_signal.type == WaitTarget::Type::event;
+    Call call(
+        run_, branch_, is_event ? StepName::Type::event : StepName::Type::signal,
+        event_or_signal.name);
+    if (!call.is_replay()) answer_with_first(call, scopes, timeout);
+    if (is_event && call.record.value) static_cast<void>(run_->receive_event(scopes.front()));
+    return std::move(call.record.value);
+}
+
+std::optional<Winner> Waiter::wait_for_any(
+    std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout) {
+    store_.check_name("a wait", name);
+    if (targets.empty() || targets.size() > max_parents)
+        store_.reject(fmt::format(
+            "a job can wait for the first of 1 to {} events, signals and jobs", max_parents));
+    Names scopes;
+    for (const auto& target : targets) scopes.push_back(scope_of(target));
+    Call call(run_, branch_, StepName::Type::any, name);
+    if (!call.is_replay()) answer_with_first(call, scopes, timeout);
+    if (!call.record.value) return std::nullopt;
+
+    std::string_view value = *call.record.value;
+    const auto first = take_field(value);
+    const auto index = static_cast<std::size_t>(std::ranges::find(scopes, first) - scopes.begin());
+    if (index == scopes.size())
+        run_->recorder.kill_job(printable(fmt::format(
+            "the wait \"{}\" has ended with \"{}\", for which it no longer waits: restore that, or give the "
+            "wait a new name",
+            name, scope::display_name(first))));
+    if (first.starts_with(scope::event)) static_cast<void>(run_->receive_event(first));
+    if (!first.starts_with(scope::job)) return Winner{index, targets[index], std::string(value)};
+    const auto result = as_recorded(present_results(store_, {first}), value).front();
+    return Winner{index, targets[index], result.value.value_or(""), result};
+}
+
+// The times of the promises decide, not the time at which a worker gets to look at them.
+void Waiter::answer_with_first(Call& call, const Names& scopes, Timeout timeout) {
+    call.begin();
+    std::optional<Timestamp> until;
+    if (timeout)
+        until = recorded_time(run_->recorder.find_or_store(
+            call.record.name.deadline().value(), time_after("a timeout", *timeout)));
+    Names jobs;
+    std::vector<Wait> waits;
+    for (const auto& one : std::set(scopes.begin(), scopes.end())) {
+        if (one.starts_with(scope::job)) jobs.push_back(one);
+        const auto relation =
+            scopes.size() > 1 ? Wait::Relation::awaits_any : Wait::Relation::awaits;
+        waits.push_back({.scope = one, .relation = relation, .until = until});
+    }
+    static_cast<void>(keep_results(jobs));
+    for (;;) {
+        const bool has_timed_out = until && *until <= store_.now();
+        const auto winner = earliest_of(scopes);
+        if (winner && (!has_timed_out || winner->changed_at <= until)) {
+            if (accept(call, *winner)) return;
+        } else if (has_timed_out) {
+            return call.fail(std::nullopt);
+        } else {
+            if (!jobs.empty()) reject_jobs_ordered_behind(jobs);
+            call.wait(waits);
+        }
+    }
+}
+
+std::optional<Promise> Waiter::earliest_of(const Names& scopes) {
+    auto others = scopes;
+    std::erase_if(others, [](const std::string& one) { return one.starts_with(scope::signal); });
+    auto found = Reader(store_).promises(others, true);
+    std::optional<Promise> earliest;
+    for (const auto& one : scopes) {
+        std::optional<Promise> ended;
+        if (one.starts_with(scope::signal))
+            ended = next_signal(store_, one, run_->recorder.incarnation());
+        else if (found.contains(one) && found.at(one).state != ResultState::pending)
+            ended = std::move(found.extract(one).mapped());
+        if (ended && (!earliest || ended->changed_at < earliest->changed_at))
+            earliest = std::move(ended);
+    }
+    return earliest;
+}
+
+// Records the winner. Returns false if it is a signal that another wait has consumed meanwhile.
+bool Waiter::accept(Call& call, const Promise& winner) {
+    auto value = winner.scope.starts_with(scope::job)
+                     ? encode_failed_jobs({store_.result_of(winner)})
+                     : winner.value.value_or("");
+    if (call.record.name.type == StepName::Type::any) value.insert(0, as_field(winner.scope));
+    if (winner.scope.starts_with(scope::signal))
+        return consume_signal(call, winner, std::move(value));
+    // The answer could never change, so a loop around this wait would spin.
+    if (winner.scope.starts_with(scope::event) && !run_->receive_event(winner.scope))
+        run_->recorder.kill_job(fmt::format(
+            "the job waits again for the event \"{}\", which it has received and which is sent only once: "
+            "use a signal for a message that repeats, or put a round number into the name",
+            printable(scope::subject(winner.scope))));
+    if (winner.state == ResultState::done)
+        call.succeed(std::move(value));
+    else
+        call.fail(std::move(value));
+    return true;
+}
+
+// A waiting job keeps its place in a strict order, so a job behind it could never end the wait.
+void Waiter::reject_jobs_ordered_behind(const Names& scopes) const {
+    if (fifo_order_of(store_.described().ordering()) == FifoOrder::relaxed) return;
+    Names jobs{run_->key};
+    for (const auto& one : scopes) {
+        if (one.starts_with(scope::job)) {
+            jobs.push_back(scope::subject(one));
+            continue;
+        }
+        for (const auto& member :
+             WorkflowSql::read_promises(store_.read(store_.statements().sample_members(
+                 scope::subject(one), std::array{ResultState::pending}, INT32_MAX))))
+            jobs.push_back(scope::subject(member.scope));
+    }
+    auto rows = Reader(store_).jobs(jobs);
+    const auto own = rows.extract(run_->key);
+    for (const auto& [job, row] : rows) {
+        if (own && !lifecycle::has_ended(row.state) && row.queue == own.mapped().queue &&
+            row.ordered_key == own.mapped().ordered_key)
+            store_.reject(fmt::format(
+                "job {} cannot wait for job {}, which is ordered behind it: push that one to another queue{}",
+                run_->key, job,
+                groups_by_key(store_.described().ordering()) ? ", or with another partition key"
+                                                             : ""));
+    }
+}
+
+// Stores a wait that has ended for each job or group, which keeps its result for later runs. Returns those waits.
+std::vector<Wait> Waiter::keep_results(const Names& scopes) {
+    Reader reader(store_);
+    auto known = reader.promises(scopes);
+    reader.omit_reused_ids(known);
+    std::vector<Wait> waits;
+    Effects changes;
+    for (const auto& one : std::set(scopes.begin(), scopes.end())) {
+        if (one == scope::of(scope::job, run_->key) ||
+            one == scope::of(scope::group, run_->marker.group))
+            store_.reject("a job cannot wait for itself, or for a group of which it is a member");
+        if (!known.contains(one)) store_.reject_unknown(one);
+        waits.push_back(
+            {.job = run_->key,
+             .scope = one,
+             .ordinal = known.at(one).ordinal,
+             .check_at = store_.now() + recheck_interval});
+        changes.push_back(Store::insert(store_.statements().add_waits, waits.back()));
+    }
+    if (!changes.empty()) store_.write(changes);
+    return waits;
+}
+
+void Waiter::wait_for_all(const Call& call, const std::vector<Wait>& waits) {
+    Names scopes;
+    for (const auto& wait : waits) scopes.push_back(wait.scope);
+    for (;;) {
+        const auto outcomes = Reader(store_).outcomes(scopes);
+        auto pending_last = waits; // Branches lets the last one stand in for all
+        const auto has_ended = [&](const Wait& one) {
+            return judge({&one, 1}, outcomes, store_.now()).kind == Verdict::Kind::ready;
+        };
+        if (std::stable_partition(pending_last.begin(), pending_last.end(), has_ended) ==
+            pending_last.end())
+            return;
+        reject_jobs_ordered_behind(scopes);
+        call.wait(std::move(pending_last));
+    }
+}
+
+std::vector<JobResult> Waiter::await(const std::vector<Id>& jobs) {
+    if (jobs.size() > max_parents)
+        store_.reject(
+            fmt::format("a job can await at most {} jobs at once: use a job group", max_parents));
+    Names scopes;
+    for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, store_.key_of(job)));
+    Call call(run_, branch_, StepName::Type::jobs, name_of_await(scopes));
+    if (call.is_replay())
+        return as_recorded(present_results(store_, scopes), call.record.value.value_or(""));
+    call.begin();
+    const auto waits = keep_results(scopes);
+    for (;;) { // a redrive can come between the two readings
+        wait_for_all(call, waits);
+        auto results = present_results(store_, scopes);
+        if (std::ranges::count(results, ResultState::pending, &JobResult::state) > 0) continue;
+        const auto failed = encode_failed_jobs(results);
+        if (!failed.empty()) call.fail(failed);
+        return as_recorded(std::move(results), failed);
+    }
+}
+
+GroupStatus Waiter::await_group(const std::string& name) {
+    store_.check_name("a job group", name);
+    Call call(run_, branch_, StepName::Type::group, name);
+    if (call.is_replay()) {
+        const auto value = call.record.value.value_or("");
+        std::string_view fields = value;
+        return {
+            .name = name,
+            .closed = true,
+            .cancelled = take_number(fields) != 0,
+            .done = take_number(fields),
+            .failed = take_number(fields)};
+    }
+    call.begin();
+    const auto waits = keep_results({scope::of(scope::group, name)});
+    for (;; call.wait(waits)) { // a redrive can come between the two readings
+        wait_for_all(call, waits);
+        auto group = Reader(store_).group(name);
+        if (!group.complete()) continue;
+        if (!group.succeeded())
+            call.fail(
+                fmt::format("{1:d}{0}{2}{0}{3}", '\0', group.cancelled, group.done, group.failed));
+        return group;
+    }
+}
+
+// A step may ask for the parents too, so this is no Call, and all uses share one record.
+std::vector<JobResult> results_of_parents(Run& run) {
+    auto& store = run.store;
+    if (run.marker.has_parents && run.parents().empty())
+        store.reject(
+            "the job's parents are unknown, because it was copied or moved, or rowq_waits has "
+            "lost its rows: push it again",
+            ErrorCode::not_found);
+    Names jobs;
+    for (const auto& wait : run.parents()) {
+        if (wait.scope.starts_with(scope::job)) jobs.push_back(wait.scope);
+    }
+    auto all = present_results(store, jobs);
+    for (const auto& wait : run.parents()) {
+        if (wait.scope.starts_with(scope::group))
+            std::ranges::move(
+                Reader(store).group_results(scope::subject(wait.scope)), std::back_inserter(all));
+    }
+    if (all.empty() || run.parents().front().relation != Wait::Relation::after_any) return all;
+    const auto failed = run.recorder.failed_parents(encode_failed_jobs(all));
+    return as_recorded(std::move(all), failed);
+}
+
+} // namespace rowq::detail::workflow

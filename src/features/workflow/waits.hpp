@@ -1,0 +1,46 @@
+// The waits of rowq::Workflow, whose comments apply.
+//
+// What a wait looks at can change later: an event comes after the timeout, or a dead child is redriven. So the
+// answer is recorded like the outcome of a step, and a timeout or a failed job counts as a failure; see Journal.
+#pragma once
+
+#include "features/workflow/call.hpp"
+
+namespace rowq::detail::workflow {
+
+// Make one for each wait.
+class Waiter {
+public:
+    using Timeout = std::optional<std::chrono::milliseconds>;
+
+    Waiter(std::shared_ptr<Run> run, Branch branch)
+        : run_(std::move(run)), branch_(std::move(branch)) {
+        require_waiting(*run_);
+    }
+
+    void sleep(std::string_view name, std::chrono::milliseconds duration);
+    std::optional<std::string> wait_for(const WaitTarget& event_or_signal, Timeout timeout);
+    std::optional<Winner> wait_for_any(
+        std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout);
+    std::vector<JobResult> await(const std::vector<Id>& jobs);
+    GroupStatus await_group(const std::string& name);
+
+private:
+    [[nodiscard]] std::string scope_of(const WaitTarget& target) const;
+    [[nodiscard]] std::string time_after(
+        std::string_view what, std::chrono::milliseconds duration) const;
+    void answer_with_first(Call& call, const Names& scopes, Timeout timeout);
+    [[nodiscard]] std::optional<Promise> earliest_of(const Names& scopes);
+    [[nodiscard]] bool accept(Call& call, const Promise& winner);
+    [[nodiscard]] std::vector<Wait> keep_results(const Names& scopes);
+    void wait_for_all(const Call& call, const std::vector<Wait>& waits);
+    void reject_jobs_ordered_behind(const Names& scopes) const;
+
+    const std::shared_ptr<Run> run_;
+    const Branch branch_;
+    Store& store_ = run_->store;
+};
+
+[[nodiscard]] std::vector<JobResult> results_of_parents(Run& run);
+
+} // namespace rowq::detail::workflow

@@ -1,0 +1,464 @@
+// Workflow code as a user would write it: caught failures, parallel steps, races, signals and repairs.
+#include "contract/workflow_fixture.hpp"
+
+#include <future>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class DurableSteps : public WorkflowFixture {
+protected:
+    struct Declined : std::runtime_error {
+        Declined() : std::runtime_error("declined") {}
+    };
+    using Flow = const Workflow&;
+
+    // Replaces the workers. The payload "child" dies while `broken`.
+    void run(std::function<void(Flow)> program, int max_attempts = 3) {
+        workers.emplace(database().url(), options());
+        const auto handler = [this,
+                              program = std::move(program)](Text job, const Delivery& delivery) {
+            if (job != "child") return program(Workflow(delivery));
+            if (broken) throw JobFailure("no stock", dead_letter());
+        };
+        workers->subscribe(table, "q", handler)
+            .workers(2)
+            .poll_interval(often)
+            .backoff(1ms, 1ms)
+            .max_attempts(max_attempts);
+        workers->start();
+    }
+    // Returns how often it has been noted before.
+    int note(Text what) {
+        const std::lock_guard lock(mutex_);
+        trace_ += (trace_.empty() ? "" : " ") + what;
+        return counts_[what]++;
+    }
+    [[nodiscard]] std::string trace() {
+        const std::lock_guard lock(mutex_);
+        return trace_;
+    }
+    [[nodiscard]] bool reaches(Text wanted) {
+        return eventually([&] { return trace() == wanted; });
+    }
+    void step(Flow flow, Text name, int failures = 0, const StepOptions& with = {}) {
+        flow.step(
+            name,
+            [&] {
+                if (note(name) < failures) throw Declined();
+            },
+            with);
+    }
+    void slow_step(Flow flow) {
+        flow.step("slow", [&] { note("slow"), gate.wait(); });
+    }
+    Id child_of(Flow flow, Text payload = "child", const PushOptions& with = {.keep_result = 1h}) {
+        return flow.step("push", [&](Tx& tx) { return publisher->push(tx, payload, with); });
+    }
+    [[nodiscard]] ResultState fate(const Id& id = 1) { return client->result(id, soon).state; }
+    // Starts a job that swallows everything, and holds it in its first step.
+    void start_two_steps() {
+        push("x");
+        run([&](Flow flow) {
+            try {
+                slow_step(flow);
+                step(flow, "next");
+            } catch (...) {
+                note("stopped");
+            }
+        });
+        ASSERT_TRUE(reaches("slow"));
+    }
+
+private:
+    std::mutex mutex_;
+    std::string trace_;
+    std::map<std::string, int> counts_;
+};
+ROWQ_EVERY_CASE(DurableSteps);
+
+class DurableStepsOnLeases : public DurableSteps {};
+ROWQ_CASES(DurableStepsOnLeases, cases_of(ClaimStrategy::lease));
+
+TEST_P(DurableSteps, do_not_start_after_a_cancel_that_no_poll_has_seen) {
+    start_two_steps();
+    admin().cancel(1, 0s);
+    gate.open();
+    EXPECT_EQ(fate(), cancelled);
+    EXPECT_EQ(trace(), "slow stopped");
+    admin().redrive({.ids = {1}});
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "slow stopped next");
+}
+
+TEST_P(DurableSteps, do_not_start_after_a_shutdown) {
+    start_two_steps();
+    workers->request_stop();
+    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
+    gate.open();
+    workers.reset();
+    EXPECT_EQ(trace(), "slow stopped");
+    EXPECT_EQ(count("attempt = 1"), 1);
+}
+
+TEST_P(DurableStepsOnLeases, do_not_start_after_a_takeover_that_no_renewal_has_seen) {
+    start_two_steps();
+    session().run(
+        "UPDATE jobs SET attempt = attempt + 1, locked_until = " +
+        instant_from_now(database(), 600));
+    gate.open();
+    EXPECT_TRUE(reaches("slow stopped"));
+}
+
+TEST_P(DurableSteps, do_not_compensate_for_a_failure_that_a_timeout_has_caused) {
+    const auto handler = [&](Text, const Delivery& delivery) {
+        try {
+            Workflow(delivery).step("slow", [&] {
+                if (eventually([&] { return delivery.stop_token().stop_requested(); }))
+                    throw Declined();
+            });
+        } catch (const std::exception&) {
+            note("compensates");
+        }
+    };
+    workers.emplace(broker()).subscribe(table, "q", handler).timeout(300ms).max_attempts(1);
+    workers->start();
+    EXPECT_EQ(value_of(push("x")), "dead: timed out after 300 ms: no further step was started");
+    EXPECT_EQ(trace(), "");
+}
+
+TEST_P(DurableSteps, replay_a_caught_failure_until_a_redrive_names_its_step) {
+    push("x");
+    run(
+        [&](Flow flow) {
+            step(flow, "reserve");
+            try {
+                step(flow, "charge", 1);
+            } catch (const StepFailed& failure) {
+                EXPECT_TRUE(failure.is<Declined>());
+                step(flow, "release");
+                flow.wait_for_event("go");
+                throw;
+            }
+            step(flow, "ship");
+        },
+        25);
+    ASSERT_TRUE(becomes(1, JobState::waiting));
+    expect_error(ErrorCode::invalid_config, "cancel it first", [&] {
+        return admin().redrive_from_step(1, "charge");
+    });
+    client->send_event("go");
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(count("attempt = 1"), 1) << "a retry could only replay the failure";
+    admin().redrive({.ids = {1}});
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(trace(), "reserve charge release");
+
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, "--from-step charge", admin().explain(1).reasons.at(0).fix);
+    expect_error(
+        ErrorCode::not_found, "no step", [&] { return admin().redrive_from_step(1, "charge#2"); });
+    for (const bool dry_run : {true, false})
+        EXPECT_EQ(
+            admin().redrive_from_step(1, "charge", dry_run),
+            (std::vector<std::string>{"charge", "release", "go"}));
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "reserve charge release charge ship");
+}
+
+TEST_P(DurableStepsOnLeases, replay_the_fates_of_jobs_that_were_redriven_since) {
+    const auto child = push("child", {.group = "g"});
+    client->close_group("g");
+    const auto job = push("x", {.after = {child}, .run_anyway = true});
+    run([&](Flow flow) {
+        for (const bool succeeded :
+             {flow.await({child}).at(0).state == done, flow.await_group("g").succeeded(),
+              flow.parents().at(0).state == done,
+              flow.wait_for_any("first", {WaitTarget::job(child)}).value().job.value().state ==
+                  done})
+            step(flow, succeeded ? "ship" : "refund");
+        flow.wait_for_event("go");
+    });
+    ASSERT_TRUE(reaches("refund refund refund refund") && becomes(job, JobState::waiting));
+    broken = false;
+    admin().redrive({.ids = {child}});
+    ASSERT_EQ(fate(child), done);
+    client->send_event("go");
+    EXPECT_EQ(fate(job), done);
+    EXPECT_EQ(trace(), "refund refund refund refund");
+}
+
+TEST_P(DurableSteps, that_died_of_a_child_or_a_timeout_need_only_a_redrive) {
+    push("x");
+    run([&](Flow flow) {
+        if (flow.await({child_of(flow)}).at(0).state != done) throw Declined();
+        if (!flow.wait_for_event("paid", 50ms)) throw std::runtime_error("unpaid");
+    });
+    EXPECT_EQ(value_of(1), "dead: declined");
+    broken = false;
+    admin().redrive();
+    EXPECT_EQ(value_of(1), "dead: unpaid");
+    client->send_event("paid");
+    EXPECT_PRED_FORMAT2(
+        testing::IsNotSubstring, "--from-step", admin().explain(1).reasons.at(0).fix);
+    admin().redrive();
+    EXPECT_EQ(fate(), done);
+}
+
+TEST_P(DurableSteps, in_one_branch_keep_the_job_awake_for_the_sleeps_of_another) {
+    push("x");
+    run([&](Flow flow) {
+        auto charge = std::async(std::launch::async, [&] { slow_step(flow); });
+        EXPECT_TRUE(reaches("slow"));
+        for (int i = 0; i < 3; ++i) flow.sleep("nap", 100ms);
+        gate.open();
+    });
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+}
+
+TEST_P(DurableStepsOnLeases, wake_for_the_wait_of_any_branch) {
+    push("x");
+    client->open_group("g");
+    run([&](Flow flow) {
+        auto one = std::async(std::launch::async, [&] { flow.await_group("g"); });
+        auto other =
+            std::async(std::launch::async, [&] { flow.wait_for_event("go"), step(flow, "woken"); });
+    });
+    ASSERT_TRUE(becomes(1, JobState::waiting));
+    client->send_event("go");
+    ASSERT_TRUE(reaches("woken") && becomes(1, JobState::waiting));
+    client->close_group("g");
+    EXPECT_EQ(fate(), done);
+}
+
+TEST_P(DurableSteps, delay_the_settlement_of_a_handler_that_has_left_them_behind) {
+    std::jthread detached;
+    push("x");
+    run([&](Flow flow) {
+        if (++runs > 1) return slow_step(flow);
+        detached = std::jthread([this, flow] {
+            slow_step(flow);
+            expect_error(ErrorCode::closed, "has ended", [&] { step(flow, "late"); });
+        });
+        if (reaches("slow")) throw Declined();
+    });
+    ASSERT_TRUE(eventually_reported(Event::Kind::failed));
+    EXPECT_EQ(fate(push("child")), dead);
+    EXPECT_EQ(count("id = 1 AND errors IS NULL"), 1);
+    gate.open();
+    EXPECT_EQ(fate(), done);
+    workers.reset();
+    EXPECT_EQ(trace(), "slow");
+}
+
+TEST_P(DurableSteps, delay_the_settlement_of_an_owned_delivery) {
+    push("x"), push("y");
+    Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
+    receiver.options().max_in_flight(2);
+    workers->start();
+    auto first = std::move(receiver.receive(1, soon).at(0).delivery);
+    auto running = Workflow(first).begin_step("s");
+    first.settle_async(ack());
+    receiver.receive(1, soon).at(0).delivery.settle(ack());
+    EXPECT_EQ(client->result(1).state, pending);
+    running.finish("");
+    EXPECT_EQ(fate(), done);
+}
+
+TEST_P(DurableStepsOnLeases, in_parallel_repeat_only_the_one_that_failed) {
+    push("x");
+    run([&](Flow flow) {
+        auto one = std::async(std::launch::async, [&] { step(flow, "a", 1); });
+        one.wait();
+        std::async(std::launch::async, [&] { step(flow, "b"); }).get();
+        one.get();
+    });
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "a b a");
+}
+
+TEST_P(DurableStepsOnLeases, replay_the_winner_of_a_race) {
+    const auto jobs = push_numbers(12);
+    const std::string binary("\0\xff'", 3);
+    run([&](Flow flow) {
+        const auto first =
+            flow.wait_for_any(
+                    "verdict", {WaitTarget::event("approved"), WaitTarget::event("rejected")}, 1h)
+                .value();
+        EXPECT_EQ(first.target.name + first.value, "rejected" + binary);
+        EXPECT_FALSE(flow.wait_for_any(
+            "late", {WaitTarget::event("approved"), WaitTarget::signal("s")}, 50ms));
+        flow.step("count", [&] { ++runs; });
+        flow.wait_for_event("go");
+        EXPECT_EQ(
+            flow.wait_for_any("both", {WaitTarget::event("b"), WaitTarget::event("a")})
+                .value()
+                .index,
+            1U);
+    });
+    for (const auto& job : jobs) ASSERT_TRUE(becomes(job, JobState::waiting));
+    client->send_event("rejected", binary);
+    ASSERT_TRUE(eventually([&] { return runs == 12; }));
+    for (const auto* name : {"approved", "a", "b", "go"}) client->send_event(name);
+    for (const auto& job : jobs) EXPECT_EQ(fate(job), done);
+}
+
+TEST_P(DurableSteps, consume_each_signal_once_and_in_order) {
+    push("x");
+    for (const auto* verdict : {"typo", "colour"}) client->send_signal(1, "review", verdict);
+    run([&](Flow flow) {
+        step(flow, "draft");
+        for (std::string verdict; (verdict = flow.wait_for_signal("review").value()) != "approved";)
+            flow.step("mail", [&] { note(verdict); });
+    });
+    ASSERT_TRUE(becomes(1, JobState::waiting));
+    EXPECT_EQ(admin().explain(1).reasons.at(0).code, "waiting_for_signal");
+    client->send_signal(1, "review", "size");
+    ASSERT_TRUE(reaches("draft typo colour size") && becomes(1, JobState::waiting));
+    admin().cancel(1);
+    admin().redrive_from_step(1, "review");
+    ASSERT_TRUE(reaches("draft typo colour size colour size"));
+    client->send_signal(1, "review", "approved");
+    EXPECT_EQ(fate(), done);
+    expect_error(ErrorCode::not_found, "not sent", [&] { client->send_signal(1, "review"); });
+}
+
+TEST_P(DurableStepsOnLeases, do_not_spin_on_an_event) {
+    client->send_event("review", "rejected");
+    run([&](Flow flow) {
+        while (flow.wait_for_event("review") != "approved") step(flow, "mail");
+    });
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "use a signal", value_of(push("x")));
+    admin().redrive();
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(trace(), "mail");
+}
+
+TEST_P(DurableSteps, renew_the_attempts_of_their_job) {
+    push("x");
+    run([&](Flow flow) {
+        for (const auto* name : {"a", "b", "c", "d", "e", "f"}) step(flow, name, 1);
+        step(flow, "z", 100);
+    });
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(trace(), "a a b b c c d d e e f f z z z");
+    admin().redrive();
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(note("z"), 6);
+}
+
+TEST_P(DurableSteps, have_their_own_attempts_and_hold_no_worker_between_them) {
+    push("x");
+    run(
+        [&](Flow flow) {
+            step(flow, "a", 2, {.max_attempts = 3, .backoff = 100ms});
+            EXPECT_THROW(step(flow, "b", 5, {.max_attempts = 2, .backoff = 0s}), StepFailed);
+            const auto hopeless = [&] {
+                throw JobFailure(std::to_string(note("c")), dead_letter());
+            };
+            EXPECT_THROW(flow.step("c", hopeless, {.max_attempts = 5}), StepFailed);
+            step(flow, "d", 1, {.max_attempts = 2, .backoff = 1h});
+        },
+        1);
+    ASSERT_TRUE(reaches("a a a b b c d") && becomes(1, JobState::waiting));
+    EXPECT_EQ(admin().workflow(1).value().steps.back().state, "retrying");
+}
+
+TEST_P(DurableStepsOnLeases, never_return_the_value_for_other_arguments) {
+    std::string unmailed = "abcde";
+    run([&](Flow flow) {
+        for (const char user : std::string(unmailed)) try {
+                const auto mail = [&] {
+                    note({user}) == 0 && user == 'c' ? throw Declined() : unmailed.erase(0, 1);
+                };
+                flow.step("mail", mail, {.arguments = {user}});
+            } catch (const StepFailed&) {
+                throw;
+            } catch (...) {
+                continue;
+            }
+    });
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "other arguments", value_of(push("x")));
+    admin().redrive_from_step(1, "mail");
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "a b c c d e");
+}
+
+TEST_P(DurableStepsOnLeases, do_not_pass_an_error_of_the_database_off_as_their_failure) {
+    session().run(
+        sqlite()
+            ? "CREATE TRIGGER no BEFORE INSERT ON rowq_promises WHEN new.name LIKE '%charge' BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE rowq_promises ADD CHECK (name NOT LIKE '%charge')");
+    run(
+        [&](Flow flow) {
+            try {
+                flow.begin_step("charge").finish("");
+            } catch (const std::exception&) {
+                step(flow, "release");
+            }
+        },
+        1);
+    EXPECT_EQ(fate(push("x")), dead);
+    EXPECT_EQ(trace(), "");
+}
+
+TEST_P(DurableStepsOnLeases, find_the_events_and_signals_that_came_during_a_long_sleep) {
+    rowq::TestDatabase own(database().url());
+    TestBroker testing(own, options());
+    table = create_standard_table(testing);
+    client.emplace(testing, table);
+    testing.subscribe(table, "q", [&](Text, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        flow.sleep("trial", 14 * 24h);
+        for (const auto* name : {"paid", "brief"})
+            note(flow.wait_for_event(name, 0s).value_or("-"));
+        note(flow.wait_for_signal("s", 0s).value_or("-"));
+    });
+    const auto job = Publisher<std::string>(testing, table, "q").push("x");
+    client->send_event("paid", "event");
+    client->send_event("brief", "expired", 1h);
+    for (const auto* value : {"signal", "unconsumed"}) client->send_signal(job, "s", value);
+    for (int day = 0; day <= 24; day += 3, testing.advance(72h)) testing.wait_until_quiet(soon);
+    EXPECT_EQ(trace(), "event - signal");
+    EXPECT_EQ(own.run("SELECT scope FROM rowq_promises").size(), 0U);
+}
+
+TEST_P(DurableStepsOnLeases, a_group_finishes_without_a_member_that_is_removed) {
+    const auto hopeless = push("bad", {.group = "g"});
+    push("ok", {.group = "g"});
+    const auto callback = push("c", {.after_group = "g"});
+    client->close_group("g");
+    work_on_graphs();
+    ASSERT_EQ(fate(callback), dead);
+    expect_error(ErrorCode::not_found, "not a member", [&] {
+        admin().remove_from_group("other", hopeless);
+    });
+    admin().remove_from_group("g", hopeless);
+    EXPECT_TRUE(eventually([&] { return value_of(callback) == "c(ok)"; }));
+}
+
+TEST_P(DurableSteps, are_cancelled_with_their_children_but_not_with_a_shared_job) {
+    const auto root = push("root"), shared = push("shared", {.delay = 1h}),
+               stranger = push("stranger");
+    work([&](Text job, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        if (job == "root") child_of(flow, "middle");
+        if (job == "middle") child_of(flow, "leaf", {.group = "g"});
+        if (job == "leaf")
+            flow.step("s", [&] {
+                return note("leaf"), eventually([&] { return delivery.cancelled(); });
+            });
+        flow.await({shared});
+    });
+    ASSERT_TRUE(
+        reaches("leaf") && becomes(stranger, JobState::waiting) &&
+        becomes(root, JobState::waiting));
+    EXPECT_EQ(admin().cancel_with_children(root, soon).cancelled, 3);
+    EXPECT_TRUE(client->group("g").cancelled);
+    EXPECT_EQ(count("failed_at IS NULL"), 2);
+    expect_error(ErrorCode::not_found, "no job", [&] { return admin().cancel_with_children(99); });
+}
+
+}} // namespace rowq::test

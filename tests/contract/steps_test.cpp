@@ -93,12 +93,17 @@ TEST_P(DurableSteps, do_not_start_after_a_cancel_that_no_poll_has_seen) {
 }
 
 TEST_P(DurableSteps, do_not_start_after_a_shutdown) {
-    start_two_steps();
-    workers->request_stop();
-    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
-    gate.open();
+    push("x");
+    work([&](Text, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        flow.step("slow", [&] {
+            note("slow");
+            return eventually([&] { return delivery.stop_token().stop_requested(); });
+        });
+        EXPECT_THROW(step(flow, "next"), Interrupted);
+    });
+    ASSERT_TRUE(reaches("slow"));
     workers.reset();
-    EXPECT_EQ(trace(), "slow stopped");
     EXPECT_EQ(count("attempt = 1"), 1);
 }
 

@@ -219,8 +219,7 @@ private:
         if (name == "parents") return parents(result_format_named(call.at(0)));
         if (in_step)
             throw std::runtime_error("a step cannot contain a step or a wait: move it outside");
-        // A new branch keeps the job awake for a moment, in which the sibling can start its step.
-        if (has_siblings) static_cast<void>(workflow().in_branch({.id = UINT64_MAX}));
+        if (has_siblings) workflow().expect_branch();
         if (name != "step") return carry_out_wait(workflow().in_branch(branch), name, call);
         std::unique_lock lock(mutex_);
         steps_.insert(&channel);

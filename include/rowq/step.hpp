@@ -86,8 +86,10 @@ struct ROWQ_API Interrupted {};
 struct Branch {
     static constexpr std::uint64_t main = 0; ///< the branch that starts and joins the others
     std::uint64_t id = main;                 ///< unique within one run of the handler
-    bool handles_failure =
-        false; ///< it runs because of a failure, which may be that of another branch
+    bool is_in_catch = false; ///< it is handling an exception, which may be that of another branch
+    /// Whether it has joined the branch of the latest failure, or was started after that failure. Default: the
+    /// second is assumed if it had made no call by then.
+    std::optional<bool> follows_failure = {};
     std::stop_token stop = {}; ///< makes its waits throw Interrupted, without affecting the job
 };
 

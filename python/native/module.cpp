@@ -580,7 +580,7 @@ nb::object wait_for_any(Call& call, Text name, const std::vector<std::string>& e
 
 void define_call(nb::module_& module) {
     nb::class_<Call>(module, "Call")
-        .def(nb::init<Job&, std::uint64_t, bool>(), nb::keep_alive<1, 2>())
+        .def(nb::init<Job&, std::uint64_t, bool, bool>(), nb::keep_alive<1, 2>())
         .def("withdraw", &Call::withdraw)
         .def("kill_job", [](Call& self, Text message) {
             self.workflow().halt(JobFailure(message, dead_letter()));

@@ -39,7 +39,7 @@ from ._values import Duration, Id, checked_name, encode, microseconds
 from ._waiting import in_thread
 
 if TYPE_CHECKING:
-    from ._delivery import Delivery
+    from ._delivery import Delivery, note_pushes
     from .testing import TestQueue
 
 P = ParamSpec("P")
@@ -315,6 +315,8 @@ class App:
         )
 
     def _pushed(self, jobs: list[NewJob[R]], pushed: list[tuple[Id, str]]) -> list[Job[R]]:
+        pairs = zip(jobs, pushed, strict=False)
+        note_pushes(id for job, (id, _) in pairs if job.options.get("unique_key") is None)
         if self._test_queue is not None:
             self._test_queue._record(jobs, pushed)
         return [Job(self, id, outcome) for id, outcome in pushed]

@@ -11,6 +11,7 @@ import sys
 import threading
 import traceback
 from collections.abc import AsyncIterator, Callable, Iterator
+from concurrent.futures import Executor
 from contextvars import ContextVar
 from types import FrameType
 from typing import Any, TypeVar
@@ -37,6 +38,7 @@ class Branches:
         self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
         self._failure: _Failure | None = None  # the latest
         self._is_closed = False
+        self._owed_cancellations: set[asyncio.Task[Any] | None] = set()  # see off_loop
 
     @contextlib.contextmanager
     def call(self, *, blocks: bool) -> Iterator[_native.Call]:
@@ -61,7 +63,7 @@ class Branches:
         except Interrupted:
             raise Interrupted(self._job.interruption or "lost") from None
         except BaseException as error:
-            self._failure = _Failure(error)
+            self.note_failure(error)
             raise
         finally:
             call.abandon_step()
@@ -72,6 +74,10 @@ class Branches:
     @contextlib.asynccontextmanager
     async def acall(self) -> AsyncIterator[_native.Call]:
         """Like `call`, for coroutines."""
+        if (task := _current_task()) in self._owed_cancellations:
+            self._owed_cancellations.remove(task)
+            if task and task.cancelling():
+                raise asyncio.CancelledError
         try:
             with self.call(blocks=False) as call:
                 yield call
@@ -89,6 +95,7 @@ class Branches:
         """Runs a part of a call on a thread.
 
         Once an answer is stored, a replay will see it. So the task gets it even if it is cancelled.
+        Its next call then raises the cancellation.
         """
         future = in_thread(work, waits)
         try:
@@ -100,7 +107,11 @@ class Branches:
                     await asyncio.wait([future])
             if future.exception() or must_cancel(self._job) or not is_stored(future.result()):
                 raise
+            self._owed_cancellations.add(_current_task())
             return future.result()
+
+    def note_failure(self, error: BaseException) -> None:
+        self._failure = _Failure(error)
 
     def close(self) -> None:
         """Refuses further calls, and waits for the steps that are running."""
@@ -129,12 +140,13 @@ class Branches:
 
     def _new_call(self, task: asyncio.Task[Any] | None) -> _native.Call:
         branch = task or (self._main if threading.get_ident() == self._main else _work_item())
+        is_known_thread = task is None and branch in self._numbers
         number = self._numbers.setdefault(branch, len(self._numbers))
         if number == 0:
             self._failure = None
-        is_async = isinstance(self._main, asyncio.Task)
-        follows = self._failure is not None and self._failure.may_have_started(task, is_async)
-        return _native.Call(self._job, number, follows or sys.exception() is not None)
+        failure = self._failure
+        follows = bool(failure and not is_known_thread and failure.is_followed_by(task, self._main))
+        return _native.Call(self._job, number, sys.exception() is not None, follows)
 
 
 class _Failure:
@@ -142,17 +154,18 @@ class _Failure:
 
     def __init__(self, error: BaseException) -> None:
         self._error = error
-        self._tasks = asyncio.all_tasks() if _current_task() else set()
+        self._tasks = _parallel_to(task) if (task := _current_task()) else set()
         self._pools = set(map(_pool_of, threading.enumerate()))
         self._frames = {*_stack(), *_frames_of(error)}
 
-    def may_have_started(self, task: asyncio.Task[Any] | None, in_async_job: bool) -> bool:
-        """Whether the calling branch may have been started because of this failure."""
+    def is_followed_by(self, task: asyncio.Task[Any] | None, main: object) -> bool:
+        """Whether the calling branch has joined the failed one, or was started after it."""
         if task:
             return task not in self._tasks
         was_joined = not self._frames.issuperset(_frames_of(self._error))
-        is_new = in_async_job or _pool_of(threading.current_thread()) not in self._pools
-        return was_joined and is_new
+        # On its way out of `with ThreadPoolExecutor()`, an exception waits for the queued items.
+        was_queued = _pool_of(threading.current_thread()) in self._pools and _closes_pool(main)
+        return was_joined and not was_queued
 
 
 def must_cancel(job: _native.Job) -> bool:
@@ -163,6 +176,19 @@ def _current_task() -> asyncio.Task[Any] | None:
     with contextlib.suppress(RuntimeError):
         return asyncio.current_task()
     return None
+
+
+def _parallel_to(task: asyncio.Task[Any]) -> set[asyncio.Task[Any]]:
+    """Leaves out the tasks that `gather` this one, which may get its exception as a value."""
+    others, joining = asyncio.all_tasks(), {task}
+    while joining:
+        others -= joining
+        joining = {
+            one
+            for one in others
+            if joining.intersection(getattr(getattr(one, "_fut_waiter", None), "_children", ()))
+        }
+    return others | {task}
 
 
 def _stack() -> list[FrameType]:
@@ -180,6 +206,11 @@ def _work_item() -> FrameType:
 
 def _pool_of(thread: threading.Thread) -> str:
     return thread.name.rpartition("_")[0] or thread.name
+
+
+def _closes_pool(thread: Any) -> bool:
+    stack = traceback.walk_stack(sys._current_frames().get(thread))
+    return any(frame.f_code is Executor.__exit__.__code__ for frame, _ in stack)
 
 
 def _is_racing(task: asyncio.Task[Any]) -> bool:

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
 from . import _native
-from ._branches import Branches
-from ._errors import ConfigError, Interrupted, WaitTimeoutError
+from ._branches import Branches, in_step
+from ._errors import ConfigError, Interrupted, JobFailedError, WaitTimeoutError
 from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results
 from ._replay import describe_arguments
 from ._steps import Exceptions, Steps
@@ -39,6 +39,12 @@ def current_job() -> Delivery:
     if (delivery := current.get(None)) is None:
         raise ConfigError("no job is running here: push the task instead of calling it")
     return delivery
+
+
+def note_pushes(ids: Iterable[Id]) -> None:
+    """Remembers the jobs that a replay of the calling task would push again."""
+    if (delivery := current.get(None)) and not in_step.get():
+        delivery._unrecorded_pushes.update(ids)
 
 
 @dataclass(frozen=True)
@@ -68,7 +74,10 @@ def _awaitable_call(
                 _async_call.set(call)
                 return method(self, *args, **kwargs)
 
-            return await self._own_branches().off_loop(call, work, waits=True)
+            answer = await self._own_branches().off_loop(call, work, waits=True)
+            if _reports_failure(answer):
+                self._own_branches().note_failure(JobFailedError())
+            return answer
 
     variant.__doc__ = f"Like `{method.__name__}`, for coroutines."
     return variant
@@ -81,13 +90,14 @@ class Delivery:
     and later runs again from its start. Values are JSON of at most 1 MiB, or the job dies.
     """
 
-    __slots__ = ("_app", "_branches", "_job", "_main")
+    __slots__ = ("_app", "_branches", "_job", "_main", "_unrecorded_pushes")
 
     def __init__(self, app: App, job: _native.Job) -> None:
         self._app = app
         self._job = job
         self._main: object = threading.get_ident()  # or the asyncio task
         self._branches: Branches | None = None  # a task without steps does not pay for it
+        self._unrecorded_pushes: set[Id] = set()
 
     @property
     def id(self) -> Id:
@@ -136,7 +146,7 @@ class Delivery:
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, and then of the members of `after_group`."""
-        return read_results(_native.Call(self._job, 0, False).parents())
+        return read_results(_native.Call(self._job, 0, False, False).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls `function` and stores its value, or returns the value of an earlier run.
@@ -179,7 +189,9 @@ class Delivery:
         arguments = describe_arguments(*(one.arguments for one in new))
         with self._call() as call:
             ids = call.push(checked_name(name), arguments, fields)
-        return self._app._pushed(new, [(id, "inserted") for id in ids])
+        pushed = self._app._pushed(new, [(id, "inserted") for id in ids])
+        self._unrecorded_pushes.difference_update(ids)
+        return pushed
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
@@ -220,6 +232,7 @@ class Delivery:
             raise ConfigError("events, signals and jobs must be lists, not strings")
         targets = [*map(checked_name, events)], [*map(checked_name, signals)], [*map(id_of, jobs)]
         with self._call() as call:
+            self._check_children(call, targets[2])
             if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
                 raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
         type, target, value, job = first
@@ -233,6 +246,7 @@ class Delivery:
         """
         ids = [id_of(job) for job in jobs]
         with self._call() as call:
+            self._check_children(call, ids)
             return read_results(call.await_jobs(ids))
 
     def wait_for_group(self, group: Group | str) -> GroupStatus:
@@ -249,6 +263,13 @@ class Delivery:
     await_for = _awaitable_call(wait_for)
     await_for_group = _awaitable_call(wait_for_group)
 
+    def _check_children(self, call: _native.Call, ids: list[Id]) -> None:
+        if self._unrecorded_pushes.intersection(ids):
+            call.kill_job(
+                "the task waits for a job that it has pushed outside a step, so each replay would "
+                'push another: use job.push("name", [task.prepare(...)])'
+            )
+
     def _own_branches(self) -> Branches:
         with _creating_branches:
             self._branches = self._branches or Branches(self._job, self._main)
@@ -258,6 +279,13 @@ class Delivery:
         if call := _async_call.get(None):
             return contextlib.nullcontext(call)
         return self._own_branches().call(blocks=True)
+
+
+def _reports_failure(answer: object) -> bool:
+    if isinstance(answer, GroupStatus):
+        return not answer.succeeded
+    results = answer if isinstance(answer, list) else [getattr(answer, "job", None)]
+    return any(isinstance(one, JobResult) and one.state != "done" for one in results)
 
 
 def _limit(timeout: Duration | None) -> int:

@@ -4,8 +4,8 @@ import contextlib
 import dataclasses
 import functools
 import json
-from collections.abc import Iterator, Mapping, Set
-from datetime import date, time, timedelta
+from collections.abc import Callable, Iterator, Mapping, Set
+from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from pathlib import PurePath
@@ -20,6 +20,14 @@ _JSON_SCALARS = (str, int, float, type(None))
 _TEXT_LIKE = (bytes, date, time, timedelta, Decimal, Enum, PurePath, UUID)
 _MAX_ATTRIBUTE = 4_000  # characters; the library stores 64 KiB for all together
 _FINAL = "_rowq_is_final"
+_FROM_TEXT: dict[str, Callable[[str], object]] = {
+    "str": str,
+    "bytes": bytes.fromhex,
+    "date": date.fromisoformat,
+    "datetime": datetime.fromisoformat,
+    "Decimal": Decimal,
+    "UUID": UUID,
+}
 
 
 def class_path(kind: type) -> str:
@@ -37,7 +45,8 @@ def describe_call(function: object, args: tuple[Any, ...], kwargs: Any) -> tuple
         args, kwargs = function.args + args, function.keywords | kwargs
         function = function.func
     if args or kwargs:
-        return describe_arguments(args, kwargs), False
+        owner = _identity(getattr(function, "__self__", None))
+        return describe_arguments(owner, args, kwargs), False
     return describe_arguments(*map(_identity, _captured_by(function))), True
 
 
@@ -83,19 +92,8 @@ def _comparable(value: Any, outer: tuple[int, ...]) -> object:
 
 
 def describe_exception(error: Exception) -> tuple[str, str, str]:
-    """Returns its message, its classes and its state.
-
-    Of an attribute that is not JSON, such as an HTTP response, only the numbers are kept.
-    """
-    state = {
-        "args": [one if _is_small_json(one) else None for one in error.args],
-        "values": {name: one for name, one in vars(error).items() if _is_small_json(one)},
-        "objects": {
-            name: {key: part for key, part in vars(one).items() if type(part) in (int, bool)}
-            for name, one in vars(error).items()
-            if hasattr(one, "__dict__")
-        },
-    }
+    """Returns its message, its classes and its state."""
+    state = [[*map(_packed, error.args)], {name: _packed(one) for name, one in vars(error).items()}]
     classes = " ".join(map(class_path, type(error).__mro__))
     return _message(error).encode(errors="replace").decode(), classes, json.dumps(state)
 
@@ -105,7 +103,7 @@ def rebuild_exception(message: str, classes: str, state: str, hint: str) -> Exce
 
     The texts are untrusted, so this imports nothing, and calls only built-in constructors.
     """
-    known: dict[str, Any] = {class_path(one): one for one in _subclasses(Exception)}
+    known = _classes_by_path(Exception)
     error = Exception(message)
     for name in classes.split():
         with contextlib.suppress(Exception):  # then its base class has to do
@@ -124,10 +122,33 @@ def is_final(error: BaseException) -> bool:
     return _FINAL in vars(error)
 
 
-def _is_small_json(value: object) -> bool:
+def _packed(value: Any) -> tuple[str, object]:
+    """Returns the name of a form, and JSON.
+
+    A long text keeps its end, where a program's error is. An object such as an HTTP response keeps
+    only its numbers, because its texts may be secret.
+    """
+    if isinstance(value, Enum):
+        return "enum", [class_path(type(value)), value.name]
+    if isinstance(value, bytes):
+        return "bytes", value[-_MAX_ATTRIBUTE:].hex()
+    if type(value).__name__ in _FROM_TEXT:
+        return type(value).__name__, str(value)[-_MAX_ATTRIBUTE:]
     with contextlib.suppress(EncodeError):
-        return len(encode(value, "")) <= _MAX_ATTRIBUTE
-    return False
+        if len(encode(value, "")) <= _MAX_ATTRIBUTE:
+            return "tuple" if isinstance(value, tuple) else "json", value
+    members = getattr(value, "__dict__", {})
+    return "object", {name: one for name, one in members.items() if type(one) in (int, bool)}
+
+
+def _unpacked(form: str, value: Any) -> object:
+    if form == "enum":
+        return _classes_by_path(Enum)[value[0]][value[1]]
+    if form == "object":
+        return SimpleNamespace(**value)
+    if form == "tuple":
+        return tuple(value)
+    return value if form == "json" else _FROM_TEXT[form](value)
 
 
 def _message(error: Exception) -> str:
@@ -136,11 +157,12 @@ def _message(error: Exception) -> str:
     return ""
 
 
-def _subclasses(kind: type[Exception]) -> Iterator[type[Exception]]:
-    if "_rowq_message" not in vars(kind):
-        yield kind
-    for one in type.__subclasses__(kind):
-        yield from _subclasses(one)
+def _classes_by_path(base: type) -> dict[str, Any]:
+    """If a function defines a class each time that it runs, the newest one counts."""
+    known = {} if "_rowq_message" in vars(base) else {class_path(base): base}
+    for one in type.__subclasses__(base):
+        known |= _classes_by_path(one)
+    return known
 
 
 @functools.lru_cache
@@ -156,10 +178,9 @@ def _instance_of(kind: type[Exception], state: str) -> Exception:
         base = base.__base__
     error: Exception = base.__new__(kind)
     with contextlib.suppress(Exception):  # a large state has been cut off
-        parts = json.loads(state)
-        vars(error).update({name: SimpleNamespace(**of) for name, of in parts["objects"].items()})
-        vars(error).update(parts["values"])
-        error.args = tuple(parts["args"])
+        args, attributes = json.loads(state)
+        vars(error).update({name: _unpacked(*one) for name, one in attributes.items()})
+        error.args = tuple(_unpacked(*one) for one in args)
         base.__init__(error, *error.args)
         if isinstance(error, OSError):
             error.errno, error.strerror = error.args

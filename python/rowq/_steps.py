@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import inspect
+import logging
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, ParamSpec, TypeVar, cast
 
@@ -52,6 +53,7 @@ class Steps:
                     if not self._is_retried(call, error):
                         raise
                 else:
+                    _warn_if_changed(name, options, describe_call(function, args, kwargs))
                     stored = _finish(call, name, value)
             return cast(R, _replayed(stored))
 
@@ -76,6 +78,7 @@ class Steps:
                     if not await run(self._is_retried, call, error):
                         raise
                 else:
+                    _warn_if_changed(name, options, describe_call(function, args, kwargs))
                     stored = await run(_finish, call, name, value)
             if isinstance(stored, tuple) and not stored[1]:
                 await asyncio.sleep(1)  # a TaskGroup that has cancelled the step does so again
@@ -94,6 +97,14 @@ class Steps:
 def _is_stored(answer: object) -> bool:
     """The other two answers ask for an attempt of the step."""
     return answer is not None and answer is not True
+
+
+def _warn_if_changed(name: str, options: dict[str, Any], now: tuple[str, bool]) -> None:
+    arguments, are_inferred = now
+    if arguments != options["arguments"] and not are_inferred:
+        logging.getLogger("rowq").warning(
+            'step "%s" has changed an argument, which a replay will not do: return the change', name
+        )
 
 
 def _finish(call: _native.Call, name: str, value: object) -> bytes:

@@ -7,6 +7,8 @@ import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from decimal import Decimal
+from http import HTTPStatus
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -20,6 +22,8 @@ class Declined(Exception):
     def __init__(self, *, code):
         super().__init__()
         self.code = code
+        self.details = HTTPStatus.PAYMENT_REQUIRED
+        self.amount, self.body = Decimal("1.5"), b"\xff"
         self.response = SimpleNamespace(status_code=402, reason="no funds")
 
     def __str__(self):
@@ -92,6 +96,8 @@ def test_a_caught_failure_is_replayed_with_its_class(run, trace):
         try:
             job.step("charge", trace.do, "charge", 1)
         except Declined as error:
+            assert error.details is HTTPStatus.PAYMENT_REQUIRED
+            assert (error.amount, error.body) == (Decimal("1.5"), b"\xff")
             job.step("release", trace.do, f"{error.code} {error.response.status_code} {error}")
             job.sleep("nap", 0.2)
             raise
@@ -183,6 +189,25 @@ def test_the_next_item_of_a_pool_is_no_compensation(run, trace):
     assert trace == [*"abca"]
 
 
+def test_a_compensation_in_the_same_pool_is_one(run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        with ThreadPoolExecutor(1) as pool:
+            try:
+                pool.submit(job.step, "charge", trace.do, "charge", 1).result()
+            except Declined:
+                pool.submit(job.step, "release", trace.do, "release", 1).result()
+
+    flow.result(SOON)
+    assert trace == ["charge", "release", "release"]
+
+
+def test_a_child_from_outside_a_step_is_refused(app, run):
+    child = app.task(lambda: None, kind="child", keep_result=True)
+    dies(run(lambda: rowq.current_job().wait_for([child.push()])), "outside a step")
+
+
 def test_a_compensation_in_new_branches_is_one(run, trace):
     @run
     async def flow():
@@ -195,6 +220,32 @@ def test_a_compensation_in_new_branches_is_one(run, trace):
 
     dies(flow, "no funds")
     assert trace == ["charge", "release"]
+
+
+def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
+    async def order(job):
+        [error] = await asyncio.gather(
+            job.astep("charge", trace.do, "charge", 1), return_exceptions=True
+        )
+        await job.astep("release" if error else "ship", trace.do, "release" if error else "ship", 1)
+
+    run(lambda: asyncio.run(order(rowq.current_job()))).result(SOON)
+    assert trace == ["charge", "release", "release"]
+
+
+def test_a_cancellation_during_the_storing_of_a_step_is_not_lost(run, trace):
+    @run
+    async def flow():
+        job = rowq.current_job()
+
+        async def branch():
+            await job.astep("first", asyncio.current_task().cancel)
+            await job.astep("second", trace.do, "second")
+
+        await asyncio.gather(branch(), return_exceptions=True)
+
+    flow.result(SOON)
+    assert trace == []
 
 
 def test_a_timeout_around_a_step_is_replayed(run, trace):

@@ -220,8 +220,8 @@ TEST_P(ScriptSteps, in_the_background_are_neither_cut_off_nor_taken_for_a_compen
         rowq step charge sh -c './do charge; until [ -e slept ]; do sleep 0.05; done' &
         until [ -e ran ]; do sleep 0.05; done
         for n in 1 2 3; do rowq job sleep nap 100ms; done; touch slept; wait
-        (rowq step a ./do a 1; status=$?; touch ended; exit $status) & a=$!
-        (until [ -e ended ]; do sleep 0.05; done; rowq step b sh -c './do b; sleep 1') &
+        (until [ -e began ]; do sleep 0.05; done; rowq step a ./do a 1; status=$?; touch ended; exit $status) & a=$!
+        (rowq step first touch began; until [ -e ended ]; do sleep 0.05; done; rowq step b sh -c './do b; sleep 1') &
         until grep -q b ran; do sleep 0.05; done
         wait $a)sh");
     expect_end(0, "charge a b a");

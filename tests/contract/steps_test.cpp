@@ -275,13 +275,63 @@ TEST_P(DurableSteps, delay_the_settlement_of_an_owned_delivery) {
 TEST_P(DurableStepsOnLeases, in_parallel_repeat_only_the_one_that_failed) {
     push("x");
     run([&](Flow flow) {
+        std::promise<void> a_has_ended;
+        auto other = std::async(std::launch::async, [&, after_a = a_has_ended.get_future()] {
+            step(flow, "b");
+            gate.open();
+            after_a.wait();
+            step(flow, "c");
+        });
+        gate.wait();
         auto one = std::async(std::launch::async, [&] { step(flow, "a", 1); });
         one.wait();
-        std::async(std::launch::async, [&] { step(flow, "b"); }).get();
+        a_has_ended.set_value();
         one.get();
     });
     EXPECT_EQ(fate(), done);
-    EXPECT_EQ(trace(), "a b a");
+    EXPECT_EQ(trace(), "b a c a");
+}
+
+TEST_P(DurableStepsOnLeases, in_a_new_branch_are_a_compensation) {
+    run([&](Flow flow) {
+        try {
+            std::async(std::launch::async, [&] { step(flow, "charge", 1); }).get();
+        } catch (const StepFailed&) {
+            std::async(std::launch::async, [&] { step(flow, "release", 1); }).get();
+        }
+    });
+    EXPECT_EQ(fate(push("x")), done);
+    EXPECT_EQ(trace(), "charge release release");
+}
+
+TEST_P(DurableStepsOnLeases, do_not_go_on_after_compensating_for_an_error_outside_them) {
+    run([&](Flow flow) {
+        try {
+            step(flow, "reserve");
+            if (++runs == 1) throw Declined();
+            step(flow, "ship");
+        } catch (const Declined&) {
+            step(flow, "release");
+            throw;
+        }
+    });
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "another path", value_of(push("x")));
+    admin().redrive_from_step(1, "reserve");
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "reserve release reserve ship");
+}
+
+TEST_P(DurableStepsOnLeases, with_ever_new_names_renew_no_attempt) {
+    run([&](Flow flow) { step(flow, std::to_string(++runs)), throw Declined(); });
+    EXPECT_EQ(fate(push("x")), dead);
+    EXPECT_EQ(trace(), "1 2 3");
+}
+
+TEST_P(DurableStepsOnLeases, do_not_take_a_pause_for_a_cancel) {
+    admin().pause("1");
+    run([&](Flow flow) { step(flow, "a"), step(flow, "b"); });
+    EXPECT_EQ(fate(push("x")), done);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
 TEST_P(DurableStepsOnLeases, replay_the_winner_of_a_race) {

@@ -9,7 +9,7 @@ namespace {
 
 // Returns waits that end no later than those of any one branch. For a branch that needs all of several
 // jobs, one of them stands in. If others are still pending then, the job only suspends again.
-Branches::Waits earliest_of(const std::list<Branches::Waits>& branches) {
+Branches::Waits merged_waits(const std::list<Branches::Waits>& branches) {
     if (branches.size() == 1) return branches.front();
     std::map<std::string, sql::Wait> by_scope;
     for (const auto& waits : branches) {
@@ -35,24 +35,24 @@ void Branches::begin_call(const Branch& branch) {
             ErrorCode::closed,
             "the job's handler has ended, so it can have no more steps or waits");
     ++calls_;
-    note_locked(branch);
+    note_activity(branch);
 }
 
 void Branches::end_call(const Branch& branch) noexcept {
     std::unique_lock lock(mutex_);
-    note_locked(branch);
+    note_activity(branch);
     if (--calls_ == blocked_.size()) changed_.notify_all();
     const auto action = calls_ == 0 ? std::exchange(after_last_call_, nullptr) : nullptr;
     lock.unlock();
     if (action) action();
 }
 
-void Branches::note(const Branch& branch) {
+void Branches::expect_branch() {
     const std::lock_guard lock(mutex_);
-    note_locked(branch);
+    awake_until_ = Steady::now() + idle_time;
 }
 
-void Branches::note_locked(const Branch& branch) {
+void Branches::note_activity(const Branch& branch) {
     if (branch.id != Branch::main || calls_ > 1) awake_until_ = Steady::now() + idle_time;
 }
 
@@ -70,7 +70,7 @@ void Branches::wait(const Branch& branch, Waits waits, std::chrono::microseconds
                    Steady::now() < awake_until_) {
             changed_.wait_until(lock, branch.stop, until, is_over);
         } else {
-            waits_ = earliest_of(blocked_);
+            waits_ = merged_waits(blocked_);
             halted_by_ = std::make_exception_ptr(Suspended());
             changed_.notify_all();
         }

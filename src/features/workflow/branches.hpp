@@ -30,7 +30,7 @@ public:
     // Throws what has halted the run, or `closed`.
     void begin_call(const Branch& branch);
     void end_call(const Branch& branch) noexcept;
-    void note(const Branch& branch);
+    void expect_branch();
 
     // Blocks a call until the job suspends, and throws Suspended. Returns after `look_again` if other calls
     // keep the job awake. Throws Interrupted if the handler has ended, or no longer wants this wait.
@@ -50,7 +50,7 @@ public:
 private:
     using Steady = std::chrono::steady_clock;
 
-    void note_locked(const Branch& branch);
+    void note_activity(const Branch& branch);
 
     mutable std::mutex mutex_; // guards what follows
     std::condition_variable_any changed_;

@@ -23,9 +23,11 @@ Call::Call(
         has_name_ = has_own_answer && run->take_name(type, record.name.name);
         if (has_own_answer && !has_name_)
             run->recorder.kill_job(fmt::format(
-                "two steps or waits run at once under one name, \"{}\": put the item into the name",
+                "two steps or waits run at once under one name, \"{}\": put the item into the name, "
+                "or make the call once, before the branches",
                 printable(name)));
         record = run->recorder.next(type, record.name.name, arguments, branch);
+        if (record.state == Record::State::seen) open_failure();
     } catch (...) {
         end();
         throw;
@@ -48,6 +50,14 @@ void Call::succeed(std::string value) {
 void Call::fail(std::optional<std::string> value) {
     record.value = std::move(value);
     record.failed_attempts = 0; // a retry of the job gives the step all its attempts again
+    open_failure();
+}
+
+// Lets the branches that were started together with this one make their first calls. A quick failure would
+// otherwise take them for its compensation, which is safe but costs it its retry.
+void Call::open_failure() {
+    if (branch.id != Branch::main && !branch.follows_failure.has_value())
+        std::this_thread::sleep_until(began_at_ + Branches::idle_time);
     run->recorder.open_failure(record, branch);
 }
 

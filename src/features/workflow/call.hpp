@@ -33,8 +33,10 @@ public:
     Record record;
 
 private:
+    void open_failure();
     void end() noexcept;
 
+    const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
     bool has_name_ = false;
 };
 

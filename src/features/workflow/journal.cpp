@@ -6,6 +6,8 @@ namespace rowq::detail::workflow {
 
 namespace {
 
+constexpr std::int64_t max_position = INT64_MAX - INT32_MAX; // rows are untrusted
+
 // Adds a failure to `changes` unless it is stored in this state.
 void change_failure(Record& failure, Record::State state, std::vector<Record>& changes) {
     if (failure.state == state && failure.stored_as == failure.ended) return;
@@ -18,13 +20,17 @@ void change_failure(Record& failure, Record::State state, std::vector<Record>& c
 
 Journal::Journal(std::string incarnation, std::vector<Record> stored)
     : incarnation_(std::move(incarnation)) {
+    std::ranges::sort(stored, {}, &Record::ended);
     for (auto& record : stored) {
-        if (record.name.incarnation == incarnation_) add(std::exchange(record, {}));
+        if (record.name.incarnation != incarnation_) continue;
+        if (record.state == Record::State::done && !record.name.is_internal() &&
+            !record.name.is_deadline())
+            latest_ = record.name;
+        add(std::exchange(record, {}));
     }
 }
 
 void Journal::add(const Record& stored) {
-    constexpr std::int64_t max_position = INT64_MAX - INT32_MAX; // rows are untrusted
     last_position_ = std::max(last_position_, std::min(stored.ended, max_position));
     auto& uses = uses_[{stored.name.type, stored.name.name}];
     uses.unused[stored.name.occurrence] = stored;
@@ -39,15 +45,17 @@ std::optional<Record> Journal::find(const StepName& name) const {
 }
 
 std::int64_t Journal::next_position(std::int64_t serial) {
-    return last_position_ = std::max(last_position_ + 1, serial);
+    return last_position_ = std::max(last_position_ + 1, std::min(serial, max_position));
 }
 
 // Arguments come before the order, so that a loop over a set finds each item's own record.
-std::optional<Record> Journal::next(
+Journal::Use Journal::next(
     StepName::Type type, const std::string& name, const Arguments& arguments,
     const Branch& branch) {
     branches_.try_emplace(branch.id, branches_.size());
+    if (!branch.is_in_catch) branches_with_failures_.erase(branch.id);
     auto& uses = uses_[{type, name}];
+    if (uses.first_differed) return {{.name = {incarnation_, type, 0, name}}, true};
     while (uses.taken_early.erase(uses.next) > 0) ++uses.next;
     const bool is_only_use = uses.next == 0 && uses.taken_early.empty() && uses.unused.size() == 1;
 
@@ -64,27 +72,32 @@ std::optional<Record> Journal::next(
     uses.by_arguments.erase({record.arguments, occurrence});
     if (record.state == Record::State::retry) {
         record.arguments = arguments.hash;
-        return record;
+        record.follows_unrecorded_error = type == StepName::Type::step &&
+                                          branch.id == Branch::main && branch.is_in_catch &&
+                                          !has_had_failure_;
+        return {std::move(record)};
     }
     const bool differ =
         !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
-    if (differ && !(arguments.are_inferred && is_only_use)) return std::nullopt;
-    if (record.state == Record::State::seen) open_failure(record, branch);
+    if (differ && !(arguments.are_inferred && is_only_use)) return {std::move(record), true};
+    uses.first_differed = differ;
+    has_had_failure_ |= record.state != Record::State::done;
     if (record.state == Record::State::handled) branches_with_failures_.insert(branch.id);
-    return record;
+    return {std::move(record)};
 }
 
 void Journal::open_failure(Record failure, const Branch& branch) {
     branches_with_failures_.insert(branch.id);
+    has_had_failure_ = true;
     open_.push_back({std::move(failure), branch.id, branches_.size()});
 }
 
 bool Journal::acts_on(const Branch& branch, const OpenFailure& failure) const {
     if (branch.id == failure.branch || branch.id == Branch::main) return true;
-    // A branch that handles a failure without having had one has joined another branch.
-    if (branch.handles_failure && !branches_with_failures_.contains(branch.id)) return true;
-    // The main branch may have started this branch because of its failure.
-    return failure.branch == Branch::main && branches_.at(branch.id) >= failure.earlier_branches;
+    // A branch that catches an exception without having had a failure has joined another branch.
+    if (branch.is_in_catch && !branches_with_failures_.contains(branch.id)) return true;
+    const bool is_new = branches_.at(branch.id) >= failure.earlier_branches;
+    return branch.follows_failure.value_or(is_new) || (is_new && failure.branch == Branch::main);
 }
 
 std::vector<Record> Journal::before_new_work(const Branch& branch) {

@@ -6,8 +6,8 @@
 // exception escape, the job's retry is there to run the charge again.
 //
 // rowq cannot see a `catch`, but it sees what follows. A failure is *open*, and only in memory, until:
-// - its own branch, or one that has joined it, starts another step or wait. The handler has acted on the
-//   failure, which is stored as `handled` before that call does anything.
+// - its own branch starts another step or wait, or one does that has joined it or was started after the failure.
+//   The handler has acted on the failure, which is stored as `handled` before that call does anything.
 // - a parallel branch starts one, or the job suspends. The failure is stored as `seen`, and stays open.
 // - the run fails or snoozes. The settlement stores the failure as `retry`.
 //
@@ -32,9 +32,12 @@ public:
         std::string hash = {}; // empty if they are unknown
         bool are_inferred = false;
     };
-    // Returns the record for the next use of a name. If its state is `retry`, the caller has to do the work.
-    // Returns nothing if the record that is next in turn was stored for other arguments.
-    [[nodiscard]] std::optional<Record> next(
+    struct Use {
+        Record record;        // if its state is `retry`, the caller has to do the work
+        bool differs = false; // the record was stored for other arguments
+    };
+    // Returns the record for the next use of a name.
+    [[nodiscard]] Use next(
         StepName::Type type, const std::string& name, const Arguments& arguments,
         const Branch& branch);
 
@@ -42,10 +45,15 @@ public:
     [[nodiscard]] std::optional<Record> find(const StepName& name) const;
     void add(const Record& stored);
 
+    // Returns the last step or wait that earlier runs have finished, unless this run has got to it.
+    [[nodiscard]] std::optional<Record> unreached_latest() const {
+        return latest_ ? find(*latest_) : std::nullopt;
+    }
+
     // Returns a position after those of all records, even if `serial` comes from a clock that is behind.
     [[nodiscard]] std::int64_t next_position(std::int64_t serial);
 
-    // Call before the handler learns of a new failure.
+    // Call before the handler learns of a failure that is new or `seen`.
     void open_failure(Record failure, const Branch& branch);
     // Returns what must be stored before this branch starts a step or a wait that is no replay.
     [[nodiscard]] std::vector<Record> before_new_work(const Branch& branch);
@@ -62,6 +70,8 @@ private:
         std::set<std::pair<std::string, std::size_t>> by_arguments = {}; // indexes `unused`
         std::size_t next = 0;                   // no lower occurrence is free
         std::set<std::size_t> taken_early = {}; // the higher ones that are not
+        bool first_differed =
+            false; // its inferred arguments did, which counts once the name repeats
     };
     struct OpenFailure {
         Record record;
@@ -74,6 +84,8 @@ private:
     std::string incarnation_;
     std::map<std::pair<StepName::Type, std::string>, Uses> uses_;
     std::int64_t last_position_ = 0;
+    std::optional<StepName> latest_;
+    bool has_had_failure_ = false;
     std::map<std::uint64_t, std::size_t> branches_; // numbered in the order of their first calls
     std::set<std::uint64_t> branches_with_failures_;
     std::vector<OpenFailure> open_;

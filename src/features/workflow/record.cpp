@@ -55,8 +55,9 @@ sql::Promise Record::encoded() const {
         .value = value,
         .ordinal = ended,
         .kind = arguments,
-        .note =
-            fmt::format("{} {} {}", began, failed_attempts, retry_at.time_since_epoch().count())};
+        .note = fmt::format(
+            "{} {} {} {:d}", began, failed_attempts, retry_at.time_since_epoch().count(),
+            follows_unrecorded_error)};
 }
 
 // The rows of rowq 0.10 have no note, and store a timeout as done.
@@ -74,7 +75,8 @@ std::optional<Record> Record::decode(sql::Promise row) {
         .ended = row.ordinal,
         .stored_as = row.ordinal};
     std::int64_t retry_us = 0;
-    std::istringstream(row.note) >> record.began >> record.failed_attempts >> retry_us;
+    std::istringstream(row.note) >> record.began >> record.failed_attempts >> retry_us >>
+        record.follows_unrecorded_error;
     record.retry_at = clamped_time<std::chrono::microseconds>(retry_us);
     return record;
 }

@@ -66,6 +66,8 @@ struct Record {
     std::int64_t stored_as = 0; // the `ended` of its row, or 0 if it has none
     int failed_attempts = 0;    // of a step that has attempts left
     Timestamp retry_at = {};
+    bool follows_unrecorded_error =
+        false; // the step ran in a `catch` that no step or wait had caused
 
     // Leaves out the scope and the times; see Store::promise_of().
     [[nodiscard]] sql::Promise encoded() const;

@@ -124,12 +124,13 @@ Record Recorder::next(
     const Branch& branch) {
     const std::lock_guard lock(mutex_);
     if (!knows_progress_) apply_earlier_progress();
-    if (auto record = journal().next(type, name, arguments, branch)) return std::move(*record);
+    auto use = journal().next(type, name, arguments, branch);
+    if (!use.differs) return std::move(use.record);
     kill_job(fmt::format(
         "step \"{0}\" was stored for other arguments than it has now, so its value cannot be replayed: "
         "compute the arguments, or the items of its loop, in an earlier step. To run the step again, use "
         "\"rowq redrive {1} --from-step {2}\"",
-        printable(name), key_, printable(shell_word(name))));
+        printable(name), key_, printable(shell_word(use.record.name.label()))));
 }
 
 std::optional<Record> Recorder::find(const StepName& name) {
@@ -140,13 +141,15 @@ std::optional<Record> Recorder::find(const StepName& name) {
 void Recorder::open_failure(Record failure, const Branch& branch) {
     const std::lock_guard lock(mutex_);
     confirmed_at_ = Steady::time_point::min();
-    failure.ended = journal().next_position(store_.next_serial());
+    if (failure.state == Record::State::retry)
+        failure.ended = journal().next_position(store_.next_serial());
     journal().open_failure(std::move(failure), branch);
 }
 
 void Recorder::before_new_work(Record& record, const Branch& branch) {
     check_stop();
     std::unique_lock lock(mutex_);
+    if (record.name.type == StepName::Type::step) reject_skipped_compensation();
     for (const auto& failure : journal().before_new_work(branch)) try {
             // Otherwise another worker has stored its own outcome, which only a new run can replay.
             if (store_.write(store_.store_record(key_, failure)).back().affected == 0)
@@ -158,6 +161,18 @@ void Recorder::before_new_work(Record& record, const Branch& branch) {
     lock.unlock();
     if (record.name.type == StepName::Type::step) check_stop_in_database();
     check_stop();
+}
+
+// An exception from outside the steps cannot be replayed. If the handler has compensated for one, a run without it
+// would go on as if the undone steps were still in effect.
+void Recorder::reject_skipped_compensation() {
+    const auto skipped = journal().unreached_latest();
+    if (!skipped || !skipped->follows_unrecorded_error) return;
+    kill_job(fmt::format(
+        "an earlier run has reacted with step \"{}\" to an exception from outside the steps, and this run takes "
+        "another path: move the code that has failed into a step. Then use \"rowq redrive {} --from-step\" with "
+        "the first step that must be repeated",
+        printable(skipped->name.label()), key_));
 }
 
 void Recorder::check_stop() {
@@ -192,9 +207,11 @@ void Recorder::reject_ended() const {
 
 Effects Recorder::statements_to_store(Record& record) {
     const std::lock_guard lock(mutex_);
-    record.ended = journal().next_position(store_.next_serial());
+    record.ended = journal().next_position(std::max(record.ended, store_.next_serial()));
     Effects changes;
-    if (is_progress(record) && !has_progressed_)
+    // Otherwise a step with the attempt or the time in its name would renew the attempts for ever.
+    if (!has_caught_up_) has_caught_up_ = !journal().unreached_latest();
+    if (is_progress(record) && has_caught_up_ && !has_progressed_)
         changes = store_.store_record(
             key_, {.name = progress_name(incarnation_),
                    .value = std::to_string(attempt_),
@@ -226,7 +243,7 @@ bool Recorder::store_if_job_may_go_on(const Record& record) {
 
 void Recorder::stored(Record& record) {
     record.stored_as = record.ended;
-    if (!is_progress(record) || has_progressed_.exchange(true)) return;
+    if (!is_progress(record) || !has_caught_up_ || has_progressed_.exchange(true)) return;
     if (const auto job = job_.lock()) job->renew_attempts(attempt_ - 1);
 }
 
@@ -258,7 +275,8 @@ std::string Recorder::find_or_store(const StepName& name, std::string value) {
 std::string Recorder::failed_parents(std::string now_failed) {
     const std::lock_guard lock(mutex_);
     if (failed_parents_) return *failed_parents_;
-    auto record = journal().next(StepName::Type::parents, "parents", {}, {}).value();
+    auto record = journal().next(StepName::Type::parents, "parents", {}, {}).record;
+    if (record.state == Record::State::seen) journal().open_failure(record, {});
     if (record.state != Record::State::retry)
         return failed_parents_.emplace(record.value.value_or(""));
     record.value = now_failed;

@@ -66,6 +66,7 @@ private:
     [[nodiscard]] Journal& journal(); // needs the mutex
     void load();
     void apply_earlier_progress();
+    void reject_skipped_compensation();
     void check_stop_in_database();
     [[nodiscard]] bool store_if_job_may_go_on(const Record& record);
 
@@ -81,6 +82,7 @@ private:
 
     // When the database last confirmed that the job may go on, or min() if a step has run since.
     std::atomic<Steady::time_point> confirmed_at_ = Steady::now();
+    std::atomic<bool> has_caught_up_ = false; // with the earlier runs
     std::atomic<bool> has_progressed_ = false;
     std::atomic<bool> is_loaded_ = false; // the next two members no longer change
     std::string incarnation_;

@@ -129,9 +129,14 @@ void Run::free_name(StepName::Type type, const std::string& name) {
     names_in_use_.erase({type, name});
 }
 
-bool Run::receive_event(const std::string& event_scope) {
+void Run::note_receipt(const std::string& event_scope, std::int64_t position) {
     const std::lock_guard lock(mutex_);
-    return received_events_.insert(event_scope).second;
+    receipts_[event_scope] = position;
+}
+
+bool Run::has_received(const Promise& event) {
+    const std::lock_guard lock(mutex_);
+    return receipts_.contains(event.scope) && receipts_.at(event.scope) >= event.ordinal;
 }
 
 } // namespace rowq::detail::workflow

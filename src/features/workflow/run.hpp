@@ -52,8 +52,9 @@ public:
     // Returns false if another call of this run has the name.
     [[nodiscard]] bool take_name(StepName::Type type, const std::string& name);
     void free_name(StepName::Type type, const std::string& name);
-    // Returns false if this run has received the event before.
-    [[nodiscard]] bool receive_event(const std::string& event_scope);
+    // An event's name can be used again once it has expired. A position after the event's ordinal tells them apart.
+    void note_receipt(const std::string& event_scope, std::int64_t position);
+    [[nodiscard]] bool has_received(const Promise& event);
 
     // The run whose Workflow::step() the calling thread is in, if any.
     static thread_local const Run* in_step;
@@ -82,7 +83,7 @@ private:
     std::mutex mutex_; // guards the next members, and is never held during a statement
     EventDetails result_;
     std::set<std::pair<StepName::Type, std::string>> names_in_use_;
-    std::set<std::string> received_events_;
+    std::map<std::string, std::int64_t> receipts_;
 };
 
 } // namespace rowq::detail::workflow

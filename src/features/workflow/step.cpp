@@ -64,10 +64,11 @@ StepCall::StepCall(
     std::shared_ptr<Run> run, Branch branch, std::string_view name, const StepOptions& options)
     : options_(checked_step_options(*run, name, options)),
       call_(std::move(run), std::move(branch), StepName::Type::step, name, arguments_of(options)) {
-    if (!call_.is_replay())
+    if (!call_.is_replay()) {
         begin_attempt();
-    else if (call_.record.state != Record::State::done)
+    } else if (call_.record.state != Record::State::done) {
         throw replayed_failure(call_.record, call_.run->key);
+    }
 }
 
 // The handler may go on without the step, as after a timeout of its own. Then a replay must not run it either.

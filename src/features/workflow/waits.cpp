@@ -106,7 +106,7 @@ std::optional<std::string> Waiter::wait_for(const WaitTarget& event_or_signal, T
         run_, branch_, is_event ? StepName::Type::event : StepName::Type::signal,
         event_or_signal.name);
     if (!call.is_replay()) answer_with_first(call, scopes, timeout);
-    if (is_event && call.record.value) static_cast<void>(run_->receive_event(scopes.front()));
+    if (is_event && call.record.value) run_->note_receipt(scopes.front(), call.record.ended);
     return std::move(call.record.value);
 }
 
@@ -130,7 +130,7 @@ std::optional<Winner> Waiter::wait_for_any(
             "the wait \"{}\" has ended with \"{}\", for which it no longer waits: restore that, or give the "
             "wait a new name",
             name, scope::display_name(first))));
-    if (first.starts_with(scope::event)) static_cast<void>(run_->receive_event(first));
+    if (first.starts_with(scope::event)) run_->note_receipt(first, call.record.ended);
     if (!first.starts_with(scope::job)) return Winner{index, targets[index], std::string(value)};
     const auto result = as_recorded(present_results(store_, {first}), value).front();
     return Winner{index, targets[index], result.value.value_or(""), result};
@@ -192,11 +192,12 @@ bool Waiter::accept(Call& call, const Promise& winner) {
     if (winner.scope.starts_with(scope::signal))
         return consume_signal(call, winner, std::move(value));
     // The answer could never change, so a loop around this wait would spin.
-    if (winner.scope.starts_with(scope::event) && !run_->receive_event(winner.scope))
+    if (run_->has_received(winner))
         run_->recorder.kill_job(fmt::format(
             "the job waits again for the event \"{}\", which it has received and which is sent only once: "
             "use a signal for a message that repeats, or put a round number into the name",
             printable(scope::subject(winner.scope))));
+    call.record.ended = winner.ordinal; // at least, even if the sender's clock is ahead
     if (winner.state == ResultState::done)
         call.succeed(std::move(value));
     else

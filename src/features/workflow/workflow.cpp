@@ -353,16 +353,19 @@ Workflow::Workflow(const Delivery& delivery) {
 // An owned delivery may pass from one thread to the next, so nothing tells its branches apart.
 Branch Workflow::branch() const {
     if (branch_) return *branch_;
+    const bool is_in_catch = std::current_exception() != nullptr || std::uncaught_exceptions() > 0;
     if (handler_thread_ == std::thread::id() || handler_thread_ == std::this_thread::get_id())
-        return {};
+        return {Branch::main, is_in_catch};
     static std::atomic<std::uint64_t> threads = 0;
     thread_local const std::uint64_t number =
         ++threads; // unlike the id of a thread, it is never reused
-    return {number, std::current_exception() != nullptr || std::uncaught_exceptions() > 0};
+    return {number, is_in_catch};
 }
 
+void Workflow::expect_branch() const { run_->branches.expect_branch(); }
+
 Workflow Workflow::in_branch(Branch branch) const {
-    run_->branches.note(branch);
+    if (branch.id != Branch::main) expect_branch();
     auto copy = *this;
     copy.branch_ = std::move(branch);
     return copy;

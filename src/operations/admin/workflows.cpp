@@ -329,17 +329,13 @@ void WorkflowReader::add_steps(
     }
 }
 
-std::optional<std::string> WorkflowReader::last_handled_failure(const std::string& job) {
+std::optional<StepInfo> WorkflowReader::last_failed_step(const std::string& job) {
     JobWorkflow found;
     add_steps(job, 0, found);
-    std::optional<std::string> label;
-    for (const auto& step : found.steps) {
-        if (step.handled)
-            label = workflow::StepName{.occurrence = step.use - 1, .name = step.name}.label();
-        else if (step.state == "failed" || step.state == "timed_out")
-            label.reset();
-    }
-    return label;
+    std::erase_if(found.steps, [](const StepInfo& one) {
+        return one.state != "failed" && one.state != "timed_out";
+    });
+    return found.steps.empty() ? std::nullopt : std::optional(found.steps.back());
 }
 
 std::optional<JobWorkflow> WorkflowReader::workflow_of(const Id& id, std::size_t value_bytes) {

@@ -35,8 +35,7 @@ public:
     [[nodiscard]] JobWait describe(const sql::Wait& wait);
     // See JobWorkflow::waits. `job` is the text of a canonical id.
     [[nodiscard]] std::vector<JobWait> waits_of(const std::string& job);
-    // Names the job's latest failed step or wait, if a plain redrive would replay that failure.
-    [[nodiscard]] std::optional<std::string> last_handled_failure(const std::string& job);
+    [[nodiscard]] std::optional<StepInfo> last_failed_step(const std::string& job);
 
     // These implement the methods of Admin.
     [[nodiscard]] std::optional<JobWorkflow> workflow_of(const Id& id, std::size_t value_bytes);

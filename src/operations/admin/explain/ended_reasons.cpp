@@ -80,6 +80,24 @@ std::optional<Reason> cancel_or_expiry(const Situation& at) {
     return Reason{"expired", "The job has expired, because no worker started it by its deadline."};
 }
 
+std::string advice_for_dead(const Situation& at, const std::string& redrive_arguments) {
+    const auto redrive = at.command(redrive_arguments, at.facts.id);
+    const auto& step = at.facts.last_failed_step;
+    std::string advice;
+    if (step && step->type == "await")
+        advice = fmt::format(
+            "A job that it has waited for has failed; see {}. First redrive that job, or take it out of its group with {}. ",
+            at.command("show", at.facts.id), at.command("group remove GROUP ID"));
+    if (!step || !step->handled) return advice + "Fix the cause, then run " + redrive + ".";
+    const auto label = step->use > 1 ? fmt::format("{}#{}", step->name, step->use) : step->name;
+    return advice +
+           fmt::format(
+               "The job has gone on after a failure or a timeout. To try that again, and repeat all later "
+               "steps, run {}. If the job has died of something else, fix that and run {}.",
+               at.command(redrive_arguments + " --from-step " + shell_word(label), at.facts.id),
+               redrive);
+}
+
 void add_dead(const Situation& at, Reasons& reasons, bool moved) {
     const auto& dead_letter = at.job().queue.empty() ? at.facts.dead_letter : at.job().queue;
     const auto* last = at.job().errors.empty() ? nullptr : &at.job().errors.back();
@@ -97,12 +115,6 @@ void add_dead(const Situation& at, Reasons& reasons, bool moved) {
         attempt = std::to_string(*last->attempt);
     else if (sql::base_state(at.job().state) == JobState::dead && at.job().attempt)
         attempt = std::to_string(*at.job().attempt);
-    auto fix = "Fix the cause, then run " + redrive + ".";
-    if (const auto& step = at.facts.handled_failure)
-        fix = fmt::format(
-            "The job has gone on after a step failed or a wait timed out. To try that again, and repeat all later "
-            "steps, run {}. If the job has died of something else, fix that and run {}.",
-            at.command(arguments + " --from-step " + shell_word(*step), at.facts.id), redrive);
     constexpr std::size_t max_error_bytes = 400;
     reasons.push_back(
         {"dead",
@@ -111,7 +123,7 @@ void add_dead(const Situation& at, Reasons& reasons, bool moved) {
              at.job().last_error
                  ? ": " + shortened(error_summary(*at.job().last_error), max_error_bytes)
                  : "; no error was recorded."),
-         fix,
+         advice_for_dead(at, arguments),
          known_facts(
              {{"error", at.job().last_error.value_or("")},
               {"attempt", attempt},

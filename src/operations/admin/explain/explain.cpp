@@ -577,7 +577,7 @@ void FactGatherer::read_workflow(const JobTables& tables) {
         return;
     }
     if (state == JobState::waiting || is_finished(state)) facts_.waits = reader.waits_of(job);
-    if (state != JobState::waiting) facts_.handled_failure = reader.last_handled_failure(job);
+    if (state != JobState::waiting) facts_.last_failed_step = reader.last_failed_step(job);
     const auto rows = reader.rows().jobs({job});
     for (const auto& [key, row] : rows) {
         facts_.died_with_parent = row.state == lifecycle::State::failed_by_dependency;

@@ -90,8 +90,8 @@ struct JobFacts {
     std::optional<JobResult> result = {};           // without its value
     std::optional<std::vector<JobWait>> waits = {}; // empty if they were not read
     bool died_with_parent = false;
-    std::optional<std::string> handled_failure = {}; // see WorkflowReader::last_handled_failure()
-    std::optional<Timestamp> missed_deadline = {};   // of a queued job that has never started
+    std::optional<StepInfo> last_failed_step = {};
+    std::optional<Timestamp> missed_deadline = {}; // of a queued job that has never started
 
     // Other jobs.
     std::optional<Id> running_with_lock_key = {};

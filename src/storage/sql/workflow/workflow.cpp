@@ -406,11 +406,15 @@ Sql WorkflowSql::id_value(const Id& job) const {
 
 // A claim counts its attempt, so the row shows the next one. The loss of a lock needs no test, because the
 // worker sees its connection close.
+// The other rows of rowq_requests, which record pauses and limits, have a space in their action.
 Sql WorkflowSql::where_job_may_go_on(const Id& job, int attempt, bool reads_requests) const {
     Sql condition = "1 = 1";
     if (reads_requests)
         condition = "NOT EXISTS (SELECT 1 FROM " + control_.qualified(requests_table) +
-                    where({table_key_, "job_id = " + Sql::value(rowq::to_string(job))}) + ")";
+                    where(
+                        {table_key_, "action NOT LIKE '% %'",
+                         "job_id = " + Sql::value(rowq::to_string(job))}) +
+                    ")";
     if (t_.uses(ClaimStrategy::lease)) {
         Sql is_held = t_.column(Role::locked_until) + " IS NOT NULL";
         if (t_.has(Role::attempt))
@@ -441,9 +445,15 @@ Statement WorkflowSql::select_oldest_job() const {
     if (!t_.has(Role::created_at))
         return "SELECT min(changed_us) FROM " + promises_ + " WHERE scope LIKE 'steps:%' AND " +
                in_table_;
+    const auto in_relation_to_done = [&](const char* comparison) {
+        return job_state({t_}) + comparison + std::to_string(static_cast<int>(JobState::done));
+    };
+    const Sql is_unfinished = in_relation_to_done(" < "), has_failed = in_relation_to_done(" > ");
+    const Sql has_steps = "EXISTS (SELECT 1 FROM " + promises_ + " WHERE scope = 'steps:' || " +
+                          t_.as_text(t_.name + "." + t_.id) + " AND " + in_table_ + ")";
     return t_.statement(
         "SELECT min(" + t_.column(Role::created_at) + ") FROM " + t_.name + " WHERE " +
-        job_state({t_}) + " <> " + std::to_string(static_cast<int>(JobState::done)));
+        is_unfinished + " OR " + has_failed + " AND " + has_steps);
 }
 
 Statement WorkflowSql::change_job(lifecycle::State state) const {

@@ -173,7 +173,8 @@ public:
     // Like add_promises, with that condition.
     [[nodiscard]] Statement add_step_if_job_may_go_on(
         const Promise& step, const Id& job, int attempt, bool reads_requests) const;
-    // Selects when the oldest job that may still run was pushed: a value of created_at or, without that
+    // Selects when the oldest job was pushed that is unfinished, or has failed and has steps:
+    // a value of created_at or, without that
     // column, the time of the oldest step in microseconds.
     [[nodiscard]] Statement select_oldest_job() const;
     // Applies change_to() to the job Parameter::id.

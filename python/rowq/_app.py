@@ -30,6 +30,7 @@ from typing import (
 from urllib.parse import quote
 
 from . import _native, _sessions
+from ._delivery import Delivery, note_pushes
 from ._errors import ConfigError, SchemaError
 from ._jobs import Group, Job, id_of
 from ._option_types import ConnectionOptions, KindOptions
@@ -39,7 +40,6 @@ from ._values import Duration, Id, checked_name, encode, microseconds
 from ._waiting import in_thread
 
 if TYPE_CHECKING:
-    from ._delivery import Delivery, note_pushes
     from .testing import TestQueue
 
 P = ParamSpec("P")

@@ -20,10 +20,6 @@ namespace rowq::detail::control {
 
 namespace {
 
-// The stored names of the actions, indexed by sql::CancelEffect.
-constexpr std::array<std::string_view, 4> action_names{
-    "mark_dead", "mark_done", "discard", "remove"};
-
 // The stored names, indexed by RecordKind. The action of a record is "set " or "ended ", followed
 // by one of these.
 constexpr std::array<std::string_view, 3> record_kinds{"pause", "limit", "per-key limit"};
@@ -94,11 +90,11 @@ Timestamp time_at(const db::Result& result, std::size_t row, std::size_t column)
 std::vector<CancelRequest> decode_requests(const db::Result& rows) {
     std::vector<CancelRequest> requests;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto* effect = std::ranges::find(action_names, text_at(rows, i, 0));
-        if (effect == action_names.end()) continue;
+        const auto* effect = std::ranges::find(sql::cancel_actions, text_at(rows, i, 0));
+        if (effect == sql::cancel_actions.end()) continue;
         requests.push_back(
             {text_at(rows, i, 2), text_at(rows, i, 1),
-             static_cast<sql::CancelEffect>(effect - action_names.begin()),
+             static_cast<sql::CancelEffect>(effect - sql::cancel_actions.begin()),
              integer_at(rows, i, 3)});
     }
     return requests;
@@ -293,7 +289,7 @@ bool SharedState::resume(const std::string& queue) {
 }
 
 void SharedState::add_request(const CancelRequest& request) {
-    const std::string action(action_names.at(static_cast<std::size_t>(request.effect)));
+    const std::string action(sql::cancel_actions.at(static_cast<std::size_t>(request.effect)));
     write({db::make_call(
         sql_.insert_request, {request.id, request.job, action, request.fingerprint})});
 }

@@ -406,15 +406,15 @@ Sql WorkflowSql::id_value(const Id& job) const {
 
 // A claim counts its attempt, so the row shows the next one. The loss of a lock needs no test, because the
 // worker sees its connection close.
-// The other rows of rowq_requests, which record pauses and limits, have a space in their action.
 Sql WorkflowSql::where_job_may_go_on(const Id& job, int attempt, bool reads_requests) const {
     Sql condition = "1 = 1";
     if (reads_requests)
-        condition = "NOT EXISTS (SELECT 1 FROM " + control_.qualified(requests_table) +
-                    where(
-                        {table_key_, "action NOT LIKE '% %'",
-                         "job_id = " + Sql::value(rowq::to_string(job))}) +
-                    ")";
+        condition =
+            "NOT EXISTS (SELECT 1 FROM " + control_.qualified(requests_table) +
+            where(
+                {table_key_, fmt::format("action IN ('{}')", fmt::join(cancel_actions, "', '")),
+                 "job_id = " + Sql::value(rowq::to_string(job))}) +
+            ")";
     if (t_.uses(ClaimStrategy::lease)) {
         Sql is_held = t_.column(Role::locked_until) + " IS NOT NULL";
         if (t_.has(Role::attempt))

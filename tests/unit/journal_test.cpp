@@ -1,0 +1,288 @@
+// The decisions of workflows that need no database: what is replayed, and when a job suspends or wakes.
+#include "features/workflow/branches.hpp"
+#include "features/workflow/journal.hpp"
+#include "features/workflow/wake_pass.hpp"
+#include "support/scale.hpp"
+
+#include <gtest/gtest.h>
+
+#include <future>
+
+namespace rowq::detail::workflow { namespace {
+
+using namespace std::chrono_literals;
+
+class StepJournal : public testing::Test {
+protected:
+    using enum Record::State;
+    using Type = StepName::Type;
+
+    // The record's value is its arguments.
+    static Record mail(std::size_t use, const std::string& to, Record::State state = done) {
+        return {{"job", Type::step, use, "mail"}, state, to, to, 1, 2, 2};
+    }
+    void load(std::vector<Record> stored) { journal = {"job", std::move(stored)}; }
+    std::string replay(const Journal::Arguments& arguments, const Branch& branch = {}) {
+        const auto use = journal.next(Type::step, "mail", arguments, branch);
+        if (use.differs) return "differs";
+        return use.record.state == retry ? "runs" : use.record.value.value_or("");
+    }
+    Record call(const Branch& branch, Type type = Type::step) {
+        return journal.next(type, "other", {}, branch).record;
+    }
+    void fail_in(const Branch& branch, Type type = Type::step) {
+        auto failure = call(branch, type);
+        failure.ended = journal.next_position(0);
+        journal.open_failure(failure, branch);
+    }
+    // Returns the state in which the oldest open failure is stored before the branch's next step.
+    Record::State go_on_in(const Branch& branch) {
+        call(branch);
+        return journal.before_new_work(branch).at(0).state;
+    }
+
+    Journal journal{"job", {}};
+};
+
+TEST_F(StepJournal, ignores_an_earlier_job_with_the_same_id) {
+    journal = {"later job", {mail(0, "a")}};
+    EXPECT_EQ(replay({"a"}), "runs");
+}
+
+TEST_F(StepJournal, finds_each_item_of_a_loop_once_and_in_any_order) {
+    load({mail(0, "a"), mail(1, "b"), mail(2, "a")});
+    for (const auto* item : {"b", "a", "a"}) EXPECT_EQ(replay({item}), item);
+    EXPECT_EQ(journal.next(Type::step, "mail", {"a"}, {}).record.name.occurrence, 3U);
+}
+
+TEST_F(StepJournal, replays_in_turn_what_an_older_release_stored_without_arguments) {
+    load({mail(0, ""), mail(1, "a")});
+    EXPECT_EQ(replay({"a"}), "");
+    EXPECT_EQ(replay({"a"}), "a");
+}
+
+TEST_F(StepJournal, allows_other_arguments_only_for_a_step_that_runs_again) {
+    load({mail(0, "a", retry), mail(1, "b")});
+    EXPECT_EQ(journal.next(Type::step, "mail", {"x"}, {}).record.arguments, "x");
+    EXPECT_EQ(replay({"y"}), "differs");
+}
+
+TEST_F(StepJournal, compares_inferred_arguments_once_the_name_repeats) {
+    load({mail(0, "a")});
+    EXPECT_EQ(replay({.hash = "b", .are_inferred = true}), "a");
+    EXPECT_EQ(replay({.hash = "c", .are_inferred = true}), "differs");
+    load({mail(0, "a"), mail(1, "b")});
+    EXPECT_EQ(replay({.hash = "c", .are_inferred = true}), "differs");
+}
+
+TEST_F(StepJournal, keeps_its_order_whatever_the_clock_and_the_rows_say) {
+    auto record = mail(0, "a");
+    load({record});
+    EXPECT_GT(journal.next_position(1), record.ended);
+    record.ended = INT64_MAX;
+    load({record});
+    EXPECT_GT(journal.next_position(1), INT64_MAX / 2);
+}
+
+TEST_F(StepJournal, takes_only_a_finished_step_for_the_latest) {
+    load(
+        {mail(0, "a"),
+         {.name = {"job", Type::step, 0, "earlier"}, .ended = 1},
+         {.name = {"job", Type::step, 0, "failed"}, .state = retry, .ended = 3},
+         {.name = {"job", Type::progress}, .ended = 4},
+         {.name = {"job", Type::event_deadline}, .ended = 5}});
+    EXPECT_TRUE(journal.unreached_latest());
+    replay({"a"});
+    EXPECT_FALSE(journal.unreached_latest());
+}
+
+TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {
+    const auto outcome = [&](const Branch& failing, const Branch& next) {
+        load({});
+        call({}), call({.id = 2}); // only branch 3 is new
+        fail_in(failing);
+        return go_on_in(next);
+    };
+    EXPECT_EQ(outcome({.id = 1}, {.id = 1}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 2}), seen);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .is_in_catch = true}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .follows_failure = true}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 3}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failure = false}), seen);
+    EXPECT_EQ(outcome({}, {.id = 3, .follows_failure = false}), handled);
+}
+
+TEST_F(StepJournal, attributes_a_catch_to_the_branchs_own_failure_until_it_has_left_that_catch) {
+    for (const bool is_replayed : {false, true}) {
+        load({mail(0, "a", is_replayed ? handled : done)});
+        replay({"a"}, {.id = 2});
+        fail_in({.id = 1});
+        if (!is_replayed) fail_in({.id = 2});
+        EXPECT_EQ(go_on_in({.id = 2, .is_in_catch = true}), seen);
+        call({.id = 2});
+        EXPECT_EQ(go_on_in({.id = 2, .is_in_catch = true}), handled);
+    }
+}
+
+TEST_F(StepJournal, marks_a_step_in_a_catch_that_no_failure_explains) {
+    const auto is_marked = [&] { return call({.is_in_catch = true}).follows_unrecorded_error; };
+    EXPECT_TRUE(is_marked());
+    fail_in({});
+    EXPECT_FALSE(is_marked());
+    load({mail(0, "a", handled)});
+    replay({"a"});
+    EXPECT_FALSE(is_marked());
+}
+
+TEST_F(StepJournal, replaces_a_seen_failure_but_never_retries_a_handled_one) {
+    call({.id = 2});
+    fail_in({.id = 1});
+    const auto first = journal.before_new_work({.id = 2}).at(0);
+    EXPECT_TRUE(journal.before_new_work({.id = 2}).empty());
+    EXPECT_EQ(journal.before_new_work({.id = 1}).at(0).stored_as, first.ended);
+    EXPECT_TRUE(journal.settle(lifecycle::Event::die).stored.empty());
+}
+
+TEST_F(StepJournal, settles_an_open_timeout_and_forgets_its_deadline_only_when_the_job_dies) {
+    using Ending = lifecycle::Event;
+    const std::map<Ending, Record::State> states{
+        {Ending::wait, seen}, {Ending::ack, handled}, {Ending::retry, retry}, {Ending::die, retry}};
+    for (const auto& [ending, state] : states) {
+        load({{.name = {"job", Type::event_deadline, 0, "other"}}});
+        fail_in({}, Type::event);
+        const auto changes = journal.settle(ending);
+        EXPECT_EQ(changes.stored.at(0).state, state);
+        EXPECT_EQ(changes.removed.size(), ending == Ending::die ? 1U : 0U);
+    }
+}
+
+TEST(StepRecord, survives_its_row) {
+    const Record record{
+        {"job", StepName::Type::step, 12, "a:b"},
+        Record::State::seen,
+        "value",
+        "hash",
+        3,
+        4,
+        4,
+        2,
+        Timestamp(5s),
+        true};
+    const auto members = [](const Record& r) {
+        return std::tuple(
+            r.name.text(), r.state, r.value, r.arguments, r.began, r.ended, r.stored_as,
+            r.failed_attempts, r.retry_at, r.follows_unrecorded_error);
+    };
+    EXPECT_TRUE(members(Record::decode(record.encoded()).value()) == members(record));
+}
+
+TEST(StepRecord, distrusts_rows_and_messages) {
+    for (const auto* name : {"", "end", "job:", "job:sx:a"}) EXPECT_FALSE(StepName::parse(name));
+    const Promise unknown{.name = "job:s0:a", .state = ResultState::expired};
+    EXPECT_EQ(Record::decode(unknown).value().state, Record::State::retry);
+    EXPECT_EQ(as_field({'a', '\0', 'b'}), as_field("a b"));
+}
+
+TEST(StepRecord, without_an_incarnation_may_belong_to_any_job) {
+    EXPECT_TRUE(StepName::may_belong_to(":s0:a", "job"));
+    EXPECT_TRUE(StepName::may_belong_to("job:s0:a", ""));
+    EXPECT_FALSE(StepName::may_belong_to("job:s0:a", "later job"));
+}
+
+class RunBranches : public testing::Test {
+protected:
+    Branches branches;
+    const Branches::Waits for_event{{.scope = "event:go"}};
+};
+
+TEST_F(RunBranches, stay_awake_for_a_running_step) {
+    branches.begin_call({}), branches.begin_call({});
+    EXPECT_NO_THROW(branches.wait({}, for_event, Branches::idle_time + 50ms));
+    branches.end_call({});
+    EXPECT_THROW(branches.wait({}, for_event, test::soon), Suspended);
+    EXPECT_THROW(branches.begin_call({}), Suspended);
+}
+
+TEST_F(RunBranches, stay_awake_for_a_branch_that_is_about_to_make_a_call) {
+    for (const bool is_announced : {true, false}) {
+        Branches run;
+        const auto start = std::chrono::steady_clock::now();
+        if (is_announced) run.expect_branch();
+        run.begin_call({.id = is_announced ? Branch::main : 1});
+        EXPECT_THROW(run.wait({}, for_event, test::soon), Suspended);
+        EXPECT_GE(std::chrono::steady_clock::now() - start, Branches::idle_time);
+    }
+}
+
+TEST_F(RunBranches, suspend_until_the_first_of_them_can_go_on) {
+    const std::vector<Branches::Waits> wanted{
+        {{.scope = "job:ended"}, {.scope = "job:pending"}},
+        {{.scope = "sleep:nap", .until = Timestamp(2s)}},
+        {{.scope = "sleep:nap", .until = Timestamp(1s)}},
+        {{.scope = "sleep:nap", .until = Timestamp(3s)}}};
+    std::vector<std::future<void>> calls(wanted.size());
+    for (std::size_t i = 0; i < calls.size(); ++i) branches.begin_call({});
+    for (std::size_t i = 0; i < calls.size(); ++i)
+        calls[i] = std::async(std::launch::async, [&, i] {
+            EXPECT_THROW(branches.wait({}, wanted[i], test::soon), Suspended);
+        });
+    calls.clear();
+    const Promises outcomes{{"job:ended", {.state = ResultState::done}}, {"job:pending", {}}};
+    EXPECT_EQ(judge(branches.waits(), outcomes, Timestamp(0s)).kind, Verdict::Kind::waits);
+    EXPECT_EQ(judge(branches.waits(), outcomes, Timestamp(1s)).kind, Verdict::Kind::ready);
+}
+
+TEST_F(RunBranches, do_not_suspend_for_a_wait_that_the_handler_has_given_up) {
+    std::stop_source unwanted;
+    unwanted.request_stop();
+    branches.begin_call({});
+    EXPECT_THROW(branches.wait({.stop = unwanted.get_token()}, for_event, test::soon), Interrupted);
+    branches.close();
+    EXPECT_THROW(branches.wait({}, for_event, test::soon), Interrupted);
+    branches.halt(std::make_exception_ptr(Interrupted()));
+    EXPECT_FALSE(branches.halted_by());
+    EXPECT_THROW(branches.begin_call({}), Error);
+}
+
+TEST_F(RunBranches, keep_the_first_cause_of_a_halt) {
+    branches.begin_call({});
+    branches.halt(std::make_exception_ptr(JobFailure("first")));
+    branches.halt(std::make_exception_ptr(Interrupted()));
+    EXPECT_THROW(branches.wait({}, for_event, test::soon), JobFailure);
+}
+
+TEST_F(RunBranches, settle_after_the_last_call) {
+    int settlements = 0;
+    EXPECT_FALSE(branches.after_last_call([&] { ++settlements; }));
+    branches.begin_call({}), branches.begin_call({});
+    EXPECT_TRUE(branches.after_last_call([&] { ++settlements; }));
+    for (const int expected : {0, 1}) {
+        branches.end_call({});
+        EXPECT_EQ(settlements, expected);
+    }
+}
+
+TEST(WaitVerdict, depends_on_the_relation_and_the_outcomes) {
+    using enum Wait::Relation;
+    using enum Verdict::Kind;
+    const Promises outcomes{
+        {"job:done", {.state = ResultState::done}},
+        {"job:dead", {.state = ResultState::dead}},
+        {"job:pending", {}}};
+    const auto verdict = [&](Wait::Relation relation, std::initializer_list<const char*> scopes) {
+        std::vector<Wait> all;
+        for (const auto* one : scopes) all.push_back({.scope = one, .relation = relation});
+        return judge(all, outcomes, {}).kind;
+    };
+    EXPECT_EQ(verdict(after, {"job:pending", "job:done"}), waits);
+    EXPECT_EQ(verdict(after, {"job:pending", "job:dead"}), failed);
+    EXPECT_EQ(verdict(after_any, {"job:done", "job:dead"}), ready);
+    EXPECT_EQ(verdict(after_any, {"job:unknown"}), failed);
+    EXPECT_EQ(verdict(after, {"group:unknown"}), failed);
+    EXPECT_EQ(verdict(awaits, {"job:unknown"}), ready) << "the handler gets the error";
+    EXPECT_EQ(verdict(awaits, {"event:unsent"}), waits);
+    EXPECT_EQ(verdict(awaits_any, {"event:unsent", "job:dead"}), ready);
+}
+
+}} // namespace rowq::detail::workflow

@@ -169,6 +169,14 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/group/cancel", R"({"name": "g"})").at("cancelled"), 0);
     EXPECT_EQ(run("rowq group wait g").status, 65);
     shell("rowq group open empty && rowq group close empty && rowq group wait empty");
+
+    shell("rowq push --queue flow --group h m >id");
+    shell(work("--queue flow --drain --exec 'rowq step a false; rowq step a true; exit 65'"));
+    const auto job = R"({"id": ")" + lines("id").at(0) + '"';
+    EXPECT_EQ(get("/job/workflow?id=" + lines("id").at(0)).at("steps").at(0).at("handled"), true);
+    EXPECT_EQ(post("/group/remove", job + R"(, "name": "h"})").at("count"), 1);
+    EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a#2"})").at("count"), 1);
+    EXPECT_EQ(post("/job/cancel-with-children", job + "}").at("cancelled"), 1);
     EXPECT_EQ(succeeded.size(), document.at("paths").size());
 
     ui->signal(SIGTERM);

@@ -36,7 +36,7 @@ class Branches:
         self._changed = threading.Condition()  # guards what follows
         self._numbers = {main: 0}
         self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
-        self._failure: _Failure | None = None  # the latest
+        self._failures: dict[object, _Failure] = {}  # by branch, until a call has followed them
         self._is_closed = False
         self._owed_cancellations: set[asyncio.Task[Any] | None] = set()  # see off_loop
 
@@ -62,7 +62,7 @@ class Branches:
             yield call
         except Interrupted:
             raise Interrupted(self._job.interruption or "lost") from None
-        except BaseException as error:
+        except (Exception, asyncio.CancelledError) as error:
             self.note_failure(error)
             raise
         finally:
@@ -111,7 +111,8 @@ class Branches:
             return future.result()
 
     def note_failure(self, error: BaseException) -> None:
-        self._failure = _Failure(error)
+        with self._changed:
+            self._failures[self._branch_of(_current_task())] = _Failure(error)
 
     def close(self) -> None:
         """Refuses further calls, and waits for the steps that are running."""
@@ -127,7 +128,7 @@ class Branches:
     def _withdraw_waits(self) -> None:
         with self._changed:
             self._is_closed = True
-            self._failure = None
+            self._failures.clear()
             for call in self._calls:
                 call.withdraw()
 
@@ -138,14 +139,19 @@ class Branches:
                     task.get_loop().call_soon_threadsafe(task.cancel)
             await asyncio.sleep(_TICK)
 
+    def _branch_of(self, task: asyncio.Task[Any] | None) -> object:
+        return task or (self._main if threading.get_ident() == self._main else _work_item())
+
     def _new_call(self, task: asyncio.Task[Any] | None) -> _native.Call:
-        branch = task or (self._main if threading.get_ident() == self._main else _work_item())
+        branch = self._branch_of(task)
         is_known_thread = task is None and branch in self._numbers
         number = self._numbers.setdefault(branch, len(self._numbers))
-        if number == 0:
-            self._failure = None
-        failure = self._failure
-        follows = bool(failure and not is_known_thread and failure.is_followed_by(task, self._main))
+        self._failures.pop(branch, None)
+        follows = not is_known_thread and any(
+            one.is_followed_by(task, self._main) for one in self._failures.values()
+        )
+        if follows or number == 0:
+            self._failures.clear()
         return _native.Call(self._job, number, sys.exception() is not None, follows)
 
 

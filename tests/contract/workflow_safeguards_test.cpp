@@ -98,17 +98,17 @@ protected:
             described};
     }
     void prune(std::chrono::hours ahead = 30 * 24h) {
-        auto later = store(ahead);
+        auto future = store(ahead);
         detail::workflow::OldestJob oldest;
-        detail::workflow::prune_promises(later, oldest);
+        detail::workflow::prune_promises(future, oldest);
     }
     // Runs a pass for the job, two hours from now. Returns whether it has changed the job.
     bool resolve(
         const Id& job, Race race = {"", 0, {}}, WakePass::Actor actor = WakePass::Actor::worker) {
         session().run("DELETE FROM rowq_wakeups");
-        auto later = store(2h);
-        RacingSession racing(later, std::move(race));
-        WakePass pass(later, &racing.transaction, actor);
+        auto future = store(2h);
+        RacingSession racing(future, std::move(race));
+        WakePass pass(future, &racing.transaction, actor);
         racing.transaction.run(detail::claim::effect_calls(pass.resolve({rowq::to_string(job)})));
         return !pass.changes().empty();
     }
@@ -801,12 +801,12 @@ TEST_P(WorkflowLocks, retention_spares_a_name_that_was_pruned_and_renewed_meanwh
         push("member", {.group = "g"});
         EXPECT_TRUE(client->send_event("e"));
     };
-    auto later = store(1h);
-    later.statements();
+    auto future = store(1h);
+    future.statements();
     detail::workflow::OldestJob oldest;
     // With an open store, retention selects its rows between its first two readings of the time.
     EXPECT_TRUE(interrupt(
-        2, [&] { detail::workflow::prune_promises(later, oldest); }, renew));
+        2, [&] { detail::workflow::prune_promises(future, oldest); }, renew));
     EXPECT_EQ(client->group("g").pending, 1);
     EXPECT_EQ(promises("event:e"), 1);
 }

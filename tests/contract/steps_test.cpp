@@ -116,6 +116,54 @@ TEST_P(DurableStepsOnLeases, do_not_start_after_a_takeover_that_no_renewal_has_s
     EXPECT_TRUE(reaches("slow stopped"));
 }
 
+// So many steps end at once that they share their statements.
+TEST_P(DurableStepsOnLeases, in_a_crowd_notice_each_cancel_takeover_and_earlier_value) {
+    constexpr int jobs = 24;
+    push_numbers(jobs);
+    Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
+    receiver.options().max_in_flight(jobs).lease(1h);
+    workers->start();
+    std::map<Id, Delivery> held;
+    while (held.size() < jobs) {
+        for (auto& one : receiver.receive(jobs, soon))
+            held.emplace(Id(one.delivery.id()), std::move(one.delivery));
+    }
+    receiver.suspend();
+    const auto run_all = [&](Text name, const std::function<void()>& meanwhile) {
+        Gate start;
+        std::vector<std::future<std::string>> ends;
+        for (const auto& job : held) {
+            const Workflow flow(job.second);
+            ends.push_back(std::async(
+                std::launch::async, [&start, flow, running = flow.begin_step(name)]() mutable {
+                    try {
+                        start.wait();
+                        const auto value = running.finish("+");
+                        return flow.step("next", [&] { return value; });
+                    } catch (const Interrupted&) {
+                        return std::string("-");
+                    }
+                }));
+        }
+        meanwhile();
+        start.open();
+        std::string all;
+        for (auto& end : ends) all += end.get();
+        return all;
+    };
+    for (const auto& job : held) Workflow(job.second).step("earlier", [] { return "e"; });
+    const auto store_first = [&] {
+        session().run("UPDATE rowq_promises SET name = replace(name, 'earlier', 'first')");
+    };
+    EXPECT_EQ(run_all("first", store_first), std::string(jobs, 'e'));
+    const auto stop_some = [&] {
+        session().run(
+            "UPDATE jobs SET attempt = 3 WHERE id % 4 = 1; UPDATE jobs SET locked_until = NULL WHERE id % 4 = 2");
+        for (int id = 3; id <= jobs; id += 4) admin().cancel(id, 0s);
+    };
+    EXPECT_EQ(run_all("second", stop_some), "---+---+---+---+---+---+");
+}
+
 TEST_P(DurableSteps, do_not_compensate_for_a_failure_that_a_timeout_has_caused) {
     const auto handler = [&](Text, const Delivery& delivery) {
         try {

@@ -234,9 +234,10 @@ std::optional<std::string> Recorder::store(Record& record) {
 }
 
 bool Recorder::store_if_job_may_go_on(const Record& record) {
-    const auto insert = store_.statements().add_step_if_job_may_go_on(
-        store_.promise_of(key_, record), id_, attempt_, reads_requests_);
-    const bool is_stored = store_.write({store_.bound(insert)}).front().affected > 0;
+    const bool is_value =
+        record.name.type == StepName::Type::step && record.state == Record::State::done;
+    const bool is_stored = writer_.store_if_job_may_go_on(
+        {store_.promise_of(key_, record), id_, attempt_, reads_requests_, is_value});
     confirmed_at_ = is_stored ? Steady::now() : Steady::time_point::min();
     return is_stored;
 }

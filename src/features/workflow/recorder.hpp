@@ -11,7 +11,7 @@
 #include "engine/consume/job.hpp"
 #include "features/workflow/branches.hpp"
 #include "features/workflow/journal.hpp"
-#include "features/workflow/store.hpp"
+#include "features/workflow/step_writer.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -22,8 +22,8 @@ namespace rowq::detail::workflow {
 class Recorder {
 public:
     // The references must outlive it.
-    Recorder(Store& store, Branches& branches, Id job)
-        : store_(store), branches_(branches), id_(std::move(job)) {}
+    Recorder(Store& store, StepWriter& writer, Branches& branches, Id job)
+        : store_(store), writer_(writer), branches_(branches), id_(std::move(job)) {}
 
     // Call before the handler's first step or wait.
     void watch(const std::shared_ptr<consume::Job>& job);
@@ -71,6 +71,7 @@ private:
     [[nodiscard]] bool store_if_job_may_go_on(const Record& record);
 
     Store& store_;
+    StepWriter& writer_;
     Branches& branches_;
     const Id id_;
     const std::string key_ = rowq::to_string(id_);

@@ -22,6 +22,7 @@ struct RunContext {
     bool has_receiver;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
+    std::shared_ptr<StepWriter> step_writer = std::make_shared<StepWriter>(store);
 };
 
 // Thread safe.
@@ -65,7 +66,7 @@ public:
     const std::string key = rowq::to_string(id);
     const Marker marker;
     Branches branches;
-    Recorder recorder{store, branches, id};
+    Recorder recorder{store, *context->step_writer, branches, id};
 
 private:
     void wait_for_parents();

@@ -2,6 +2,9 @@
 
 #include "foundation/base/value_conversions.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 namespace rowq::detail::sql {
 
 namespace {
@@ -67,6 +70,22 @@ Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size
         w.waits_where(w.table_key() + " AND ticket > 0") + " ORDER BY ticket" +
             (newest_first ? " DESC" : ""),
         limit);
+}
+
+Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs) {
+    const auto& t = w.table();
+    const bool leases = t.uses(ClaimStrategy::lease);
+    const auto attempt = leases && t.has(Role::attempt) ? t.attempt_number() + " - 1" : "0";
+    const Sql is_held = leases ? "(" + t.column(Role::locked_until) + " IS NOT NULL) IS TRUE" : "";
+    return t.statement(
+        "SELECT " + t.id + ", " + attempt + " FROM " + t.name +
+        where({id_among(t, jobs), is_held}));
+}
+
+Statement select_jobs_to_cancel(const WorkflowSql& w) {
+    return fmt::format(
+        "SELECT job_id FROM {} WHERE {} AND action IN ('{}')",
+        w.control().qualified(requests_table), w.table_key(), fmt::join(cancel_actions, "', '"));
 }
 
 } // namespace rowq::detail::sql

@@ -24,4 +24,9 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_active_waits(
     const WorkflowSql& w, bool newest_first, std::size_t limit);
 
+// These two test WorkflowSql::select_if_job_may_go_on() for many jobs. The first selects the id of each that is
+// still held, and the attempt that has its lease, or 0 if the row cannot tell. The second selects ids as text.
+[[nodiscard]] Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs);
+[[nodiscard]] Statement select_jobs_to_cancel(const WorkflowSql& w);
+
 } // namespace rowq::detail::sql

@@ -175,7 +175,8 @@ bool Resolver::consume_wakeups() {
             store_->read(in, sql::lock_due_wakeups(sql, store_->now(), max_rows)));
         std::set<std::string> subjects;
         for (const auto& wakeup : due) {
-            if (subjects.size() >= page_size) break;
+            // Each of the later wake-ups' subjects is a job to judge, but few results have a waiter.
+            if (subjects.size() >= (wakeup.due_us == 0 ? 16 : 1) * page_size) break;
             subjects.insert(wakeup.subjects.begin(), wakeup.subjects.end());
             upkeep.push_back(store_->bound(sql::remove_wakeup(sql, wakeup)));
         }

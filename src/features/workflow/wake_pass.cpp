@@ -62,7 +62,7 @@ Names WakePass::jobs_for(const std::set<std::string>& subjects) {
             scopes.push_back(subject);
     }
     // Judging a few waiting jobs costs less than looking for the waiters of many results.
-    if (const auto few = std::bit_floor(scopes.size() / 16); few > 1) {
+    if (const auto few = std::bit_floor(std::min(scopes.size(), page_size) / 16); few > 1) {
         const auto all = reader_.read(sql_.active_waits_from(INT64_MAX, few));
         if (all.rows() < few) scopes.clear();
         for (std::size_t i = 0; scopes.empty() && i < all.rows(); ++i)

@@ -3,6 +3,12 @@
 #include "foundation/base/uuid.hpp"
 #include "storage/sql/workflow/wakeups.hpp"
 
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstring>
+
 namespace rowq::detail::workflow {
 
 namespace {
@@ -11,10 +17,21 @@ namespace {
 // event does not queue behind the rechecks of a large push.
 constexpr std::int64_t promise_due_us = 0, recheck_due_us = 1;
 
+// Ids increase with time. Most are discarded when subjects share a row, so they take no entropy of their own.
+std::string next_wakeup_id(const Store& store) {
+    thread_local pid_t process = 0; // a forked child needs its own random part
+    thread_local std::array<std::uint64_t, 2> random{};
+    if (const pid_t present = getpid(); process != present) {
+        std::memcpy(random.data(), generate_uuid().data(), sizeof random);
+        process = present;
+    }
+    return fmt::format("{:x}-{:x}", store.next_serial(), random.back());
+}
+
 void add_wakeup(Store& store, std::int64_t due_us, std::string subject, Effects& effects) {
     const auto& sql = store.statements();
     if (!sql::can_wait(sql.table())) return;
-    const sql::Wakeup wakeup{due_us, format_uuid(as_chars(generate_uuid())), {std::move(subject)}};
+    const sql::Wakeup wakeup{due_us, next_wakeup_id(store), {std::move(subject)}};
     effects.push_back({{}, sql::wakeup_values(wakeup), sql.add_wakeup, true});
 }
 

@@ -41,9 +41,14 @@ void EffectCalls::add_list(const Effect& effect) {
     const auto last = effect.parameters.size() - 1;
     if (latest == lists_.rend() || size_of(latest->parameters[last]) > max_bytes)
         return lists_.push_back({effect.inserts->data(), effect.parameters});
-    std::ranges::copy(
-        std::get<Bytes>(effect.parameters[last]),
-        std::back_inserter(std::get<Bytes>(latest->parameters[last])));
+    // The members of a job group all name that group.
+    const auto& added = std::get<Bytes>(effect.parameters[last]);
+    auto& list = std::get<Bytes>(latest->parameters[last]);
+    constexpr std::size_t searched_bytes = 300;
+    const auto start = as_chars(list).substr(0, searched_bytes);
+    const auto found = start.find(as_chars(added));
+    if (found == std::string_view::npos || (found > 0 && start[found - 1] != '\0'))
+        list.insert(list.end(), added.begin(), added.end());
 }
 
 std::vector<db::Call> EffectCalls::finish() && {

@@ -102,7 +102,7 @@ TEST_P(Fork, allows_new_brokers_in_children_of_a_busy_parent) {
     });
     for (int i = 0; i < 5; ++i) {
         ForkedChild child([&] {
-            auto own = broker();
+            Broker own(database().url()); // the busy thread may have held the recorder's mutex
             Publisher<std::string>(own, jobs(), "q").push("child");
             return true;
         });

@@ -4,6 +4,7 @@
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/diagnosis.hpp>
+#include <rowq/history.hpp>
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
 #include <rowq/schedule.hpp>
@@ -167,11 +168,29 @@ public:
         const std::optional<std::string>& queue = {},
         std::chrono::minutes period = std::chrono::minutes(60)) const;
 
-    /// Returns the run time and failures of each queue and kind that had runs, in name order and at
-    /// most 5,000. Workers report every 5 s. Needs the control tables.
-    /// @param period 1 min to 24 h, ending with the current minute.
-    [[nodiscard]] std::vector<RunStats> run_stats(
-        std::chrono::minutes period = std::chrono::minutes(60)) const;
+    /// @name The history of runs
+    /// These need the control tables. See docs/operate/history.md.
+    /// @{
+
+    /// Returns one page of records, newest first. Indexes serve the filters by job, kind, outcome and
+    /// time. For the others, it reads back in time until the page is full.
+    [[nodiscard]] RunPage history(const RunQuery& query = {}) const;
+
+    /// Sums up the number, failures, run times and wait times of the recorded runs.
+    [[nodiscard]] RunStatsReport run_stats(const RunStatsQuery& query = {}) const;
+
+    /// Returns the settings that are in effect, with every member set: first those of the table, then
+    /// those of each queue that has its own.
+    [[nodiscard]] std::vector<HistorySettings> history_settings() const;
+
+    /// Changes the members that are set, for all processes within 2 s. Existing records keep their
+    /// payloads and logs.
+    void set_history(const HistorySettings& changes) const;
+
+    /// Lets a queue follow the table's settings again or, without a queue, the table the defaults.
+    void reset_history(const std::string& queue = {}) const;
+
+    /// @}
 
     /// Lists the live processes that subscribe to this table. Needs the control tables.
     [[nodiscard]] std::vector<WorkerInfo> workers() const;

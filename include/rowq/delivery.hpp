@@ -136,6 +136,13 @@ public:
         state_->set_progress(fraction, message);
     }
 
+    /// Adds a line to the log of this run. Its end is stored in the history when the job is settled;
+    /// see HistorySettings::log_bytes. Prints and sends nothing. May be called from any thread.
+    /// @param text A newline is added unless it ends with one. Invalid UTF-8 is replaced.
+    void log(std::string_view text) const { state_->log(text); }
+    /// Returns how many bytes of this run's log are kept. If it is 0, log() does nothing.
+    [[nodiscard]] std::size_t log_limit() const noexcept { return state_->log_limit(); }
+
     /// Settles an owned delivery and blocks until the database has committed.
     ///
     /// The delivery is empty afterwards, even on error. A job whose settlement failed is

@@ -186,17 +186,6 @@ struct ErrorGroup {
     std::optional<Id> example = {};          ///< the job that failed last
 };
 
-/// The handler runs of one kind in one queue whose outcomes were committed within a period.
-struct RunStats {
-    std::string queue = {}; ///< empty without a queue column, or for a subscription to all queues
-    /// Empty for jobs without a kind. A subscription reports 50 kinds at once, and more as "(other)".
-    std::string kind = {};
-    std::int64_t runs = 0;                        ///< at least 1
-    std::int64_t failed = 0;                      ///< the runs that ended in a retry or a dead job
-    std::chrono::microseconds mean_run_time = {}; ///< see Event::run_time
-    std::chrono::microseconds max_run_time = {};  ///< the longest run
-};
-
 /// What the workers of a queue did in one minute.
 struct Activity {
     Timestamp minute = {};      ///< the start of the minute, by the database's clock

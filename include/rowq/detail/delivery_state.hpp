@@ -38,6 +38,8 @@ struct Content {
     // With row_json, a hash of the columns that stay the same from one attempt to the next.
     std::optional<std::size_t> row_json_hash = {};
     std::chrono::steady_clock::time_point claimed_at = {};
+    std::optional<std::int64_t> priority = {};
+    std::optional<std::string> unique_key = {};
 };
 
 class ROWQ_API DeliveryState {
@@ -61,6 +63,8 @@ public:
     [[nodiscard]] virtual bool cancelled() const noexcept { return false; }
     [[nodiscard]] virtual bool timed_out() const noexcept { return false; }
     virtual void set_progress(double /*fraction*/, std::string_view /*message*/) {}
+    virtual void log(std::string_view /*text*/) {}
+    [[nodiscard]] virtual std::size_t log_limit() const noexcept { return 0; }
 
     // Returns the transaction in which the job will be acked. Called at most once.
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }

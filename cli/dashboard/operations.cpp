@@ -178,7 +178,8 @@ json list_errors(const Admin& admin, const json& arguments) {
 
 json get_run_stats(const Admin& admin, const json& arguments) {
     const std::chrono::minutes period(arguments.value("minutes", 60));
-    return {{"run_stats", to_api_array(admin.run_stats(period))}};
+    return {
+        {"run_stats", to_api_array(admin.run_stats({{.since = admin.info().now - period}}).stats)}};
 }
 
 json list_workers(const Admin& admin, const json&) {

@@ -52,9 +52,9 @@ enum class RunOutcome : std::uint8_t {
 
 /// One record of the history. Times are by the database's clock. All text is untrusted.
 struct RunRecord {
-    Id job = {};            ///< the job's id
-    std::string queue = {}; ///< empty if the table has no queue column
-    std::string kind = {};  ///< empty if the job has none
+    Id job = {};                                   ///< the job's id
+    std::string queue = {};                        ///< empty if the table has no queue column
+    std::string kind = {};                         ///< empty if the job has none
     std::optional<std::string> partition_key = {}; ///< as text
     std::optional<std::string> unique_key = {};    ///< see Publisher::push_unique()
     std::optional<std::int64_t> priority = {};     ///< empty without a `priority` column
@@ -99,9 +99,9 @@ struct RunFilter {
 
 /// Asks for one page of the history.
 struct RunQuery {
-    RunFilter filter = {};   ///< default: all records
-    std::size_t limit = 20;  ///< records per page: 1 to 10,000
-    std::string cursor = {}; ///< RunPage::next_cursor of the previous page; empty: the newest
+    RunFilter filter = {};     ///< default: all records
+    std::size_t limit = 20;    ///< records per page: 1 to 10,000
+    std::string cursor = {};   ///< RunPage::next_cursor of the previous page; empty: the newest
     bool with_contents = true; ///< false: leaves out the payloads, headers and logs
     /// Called between the statements of a long search, with the time back to which it has read. If
     /// it returns false, the page ends there. Default: the search goes on until the page is full.
@@ -129,11 +129,11 @@ struct RunStatsQuery {
 
 /// The sums over the runs of one queue, kind and period.
 struct RunStats {
-    std::string queue = {};               ///< empty unless RunStatsQuery::by_queue
-    std::string kind = {};                ///< empty unless RunStatsQuery::by_kind
-    std::optional<Timestamp> period = {}; ///< its start, if RunStatsQuery::interval is set
-    std::int64_t runs = 0;                ///< at least 1
-    std::int64_t failed = 0;              ///< see is_failure()
+    std::string queue = {};                        ///< empty unless RunStatsQuery::by_queue
+    std::string kind = {};                         ///< empty unless RunStatsQuery::by_kind
+    std::optional<Timestamp> period = {};          ///< its start, if RunStatsQuery::interval is set
+    std::int64_t runs = 0;                         ///< at least 1
+    std::int64_t failed = 0;                       ///< see is_failure()
     std::chrono::microseconds mean_run_time = {};  ///< crashes do not count
     std::chrono::microseconds max_run_time = {};   ///< the longest run
     std::chrono::microseconds mean_wait_time = {}; ///< 0 if no run has a wait time

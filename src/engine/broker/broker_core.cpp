@@ -215,6 +215,11 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
              config.table.declared_lease().value_or(options_.lease))});
     const auto catalog = opened.queue.schema->catalog();
     config.table.match_columns(catalog);
+    auto& recorder = recorders_[config.table.name()];
+    if (!recorder)
+        recorder = std::make_shared<history::Recorder>(*database_, config.table, catalog);
+    config.recorder = recorder;
+    component_->record_in(config.table, recorder);
     TableSpec declared = config.table;
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);

@@ -40,6 +40,7 @@ public:
     // Called when a subscription is checked or started.
     [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
     [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
+    virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
     [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
         const TableSpec& table) = 0;
     // The broker starts these with its own, and stops them after the last settlement.
@@ -127,7 +128,8 @@ private:
     ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
-    std::map<std::string, std::shared_ptr<query::ShardMap>> shard_maps_; // by table
+    std::map<std::string, std::shared_ptr<history::Recorder>> recorders_; // by table
+    std::map<std::string, std::shared_ptr<query::ShardMap>> shard_maps_;  // by table
     std::atomic<std::size_t> connections_ = 0; // that running jobs can hold
     std::atomic<runtime::Time> next_full_server_warning_{};
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete

@@ -133,6 +133,7 @@ void LimitAgent::check_enforceable() const {
 namespace {
 
 constexpr std::chrono::minutes pruning_interval{1};
+constexpr std::chrono::seconds history_pruning_interval{10};
 
 // The statements give up soon, to free their connections and to try again on other ones.
 db::RunOptions agent_limits(const db::Database& database) {
@@ -246,14 +247,15 @@ TableAgent::TableAgent(
               return next_tick(300ms);
           }),
       pruning_(runtime, [this](Time now) { return prune(now); }),
+      keeping_history_(runtime, [this](Time now) { return keep_history(now); }),
       signing_off_(runtime, [this](Time now) {
-          for (auto* service : {&completing_, &heartbeats_}) service->stop();
+          for (auto* service : {&completing_, &heartbeats_, &keeping_history_}) service->stop();
           attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
           attempt("write a heartbeat", [&](const auto& tables) {
               collect_counters();
               tables.sign_off(identity_.id, unreported_);
-              report_runs(tables, now);
           });
+          recorder_.flush();
           write_lease(now);
           for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
           signed_off_.set_value();
@@ -267,7 +269,7 @@ TableAgent::TableAgent(
 // All but reading_ wait for a wake-up, which comes when there are control tables.
 void TableAgent::start() {
     reading_.start(directives_.repeat(&reading_));
-    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_})
+    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_, &keeping_history_})
         service->start(runtime::never);
 }
 
@@ -281,7 +283,8 @@ std::future<void> TableAgent::sign_off() {
 // The services wake each other, so all of them stop before any is destroyed.
 void TableAgent::stop() noexcept {
     for (auto* service :
-         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_})
+         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_,
+          &keeping_history_})
         service->stop();
 }
 
@@ -302,11 +305,13 @@ void TableAgent::read_directives(Time now) try {
     if (!available_) return;
     auto directives = limits_.read_with_directives(shared_, directives_, now);
     lease_.observe(std::move(directives.leases), directives_.asked_at());
+    recorder_.configure(shared_.schema().statements(), directives.history);
     const bool has_requests = !directives.requests.empty();
     requests_->store(std::move(directives.requests), directives_.asked_at());
     if (!has_control_tables()) {
         requests_->set_tables(std::make_shared<const control::SharedState>(shared_));
         heartbeats_.wake();
+        keeping_history_.wake();
         pruning_.wake(next_tick(600ms));
     }
     interrupting_.wake(has_requests ? now : now + control::max_request_age);
@@ -392,7 +397,7 @@ void TableAgent::complete(
     const auto canceller_of = [&](const consume::Consumer& consumer, sql::CancelEffect effect) {
         return control::QueueCanceller(
             consumer.queue(), consumer.config().table, effect, consumer.config().effects,
-            statement_limits_);
+            consumer.config().recorder, statement_limits_);
     };
     const auto now = queue_.clock.now();
     const auto job = canceller_of(probe_, sql::CancelEffect::discard)
@@ -425,6 +430,8 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     worker.stopping = stopping_;
     worker.problems = limits_.problems();
     if (!row_security_.empty()) worker.problems.push_back({"row_security", row_security_});
+    if (auto problem = history_problem(); !problem.empty())
+        worker.problems.push_back({"history_unwritable", std::move(problem)});
     for (const auto* consumer : consumers_) add_subscription(worker, *consumer);
     if (worker.problems.size() > max_problems) worker.problems.resize(max_problems);
     worker.heartbeat_at = worker.started_at; // a fixed time, to compare statuses
@@ -445,7 +452,6 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     last_status_ = std::move(status);
     // The margin keeps it from missing its tick.
     if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
-    if (is_due) report_runs(tables, now);
 }
 
 // A process that is about to end must neither wait for a holder nor make others wait. Under row-level
@@ -459,14 +465,41 @@ void TableAgent::write_lease(Time now) {
     });
 }
 
-// Attempts are rare while the table is unavailable, because each puts an error in the server's log.
-void TableAgent::report_runs(const control::SharedState& tables, Time now) {
-    std::map<std::string, control::RunsByKind> by_queue;
-    for (auto* consumer : consumers_) {
-        for (const auto& [kind, runs] : consumer->reporter().take_runs())
-            by_queue[consumer->config().queue][kind] += runs;
+TableAgent::Time TableAgent::keep_history(Time now) {
+    if (!has_control_tables()) return runtime::never;
+    recorder_.flush();
+    if (const auto error = recorder_.error()) {
+        if (!control::is_outage(*error)) warn_once("write the history", history_problem());
+        // Each attempt puts an error into the server's log. A full disk, however, calls for pruning.
+        if (control::is_unavailable(*error)) return now + search_interval;
     }
-    if (now >= next_run_report_ && !tables.add_runs(by_queue)) next_run_report_ = now + 1min;
+    if (now < next_history_pruning_ || !directives_.poll().maintains()) return next_tick(600ms);
+    bool has_more = false;
+    attempt("prune the history", [&](const auto&) {
+        try {
+            has_more = history_pruner_.prune(queue_.clock.now());
+        } catch (const Error& error) {
+            if (error.code() != ErrorCode::schema)
+                throw; // the first record reports a missing table
+        }
+    });
+    if (!has_more) next_history_pruning_ = now + history_pruning_interval;
+    const Time end = Time::clock::now();
+    return has_more ? end + (end - now)
+                    : next_tick(600ms); // leaves the connection free for half of the time
+}
+
+std::string TableAgent::history_problem() const {
+    const auto error = recorder_.error();
+    if (!error) return {};
+    const auto tables = requests_->tables();
+    std::string hint;
+    if (error->code() == ErrorCode::schema)
+        hint = fmt::format("; run \"{}\"", control::command_for("migrate", table_name()));
+    if (error->cause() == ErrorCause::permission_denied && tables) hint = "; " + tables->grants();
+    return fmt::format(
+        "cannot write {}, so jobs finish without a record: {}{}", sql::history_table, error->what(),
+        hint);
 }
 
 // A policy causes no error, and can be enabled at any time.

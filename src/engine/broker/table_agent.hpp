@@ -6,6 +6,7 @@
 #include "engine/control/limit_store.hpp"
 #include "engine/control/maintenance_lease.hpp"
 #include "engine/control/shared_state.hpp"
+#include "engine/history/pruner.hpp"
 #include "foundation/runtime/service.hpp"
 #include "model/table/description.hpp"
 #include "storage/db/database.hpp"
@@ -86,9 +87,9 @@ private:
     std::vector<WorkerProblem> problems_;
 };
 
-// Runs five services, so that a statement or an observer that blocks one delays no other. They read
+// Runs six services, so that a statement or an observer that blocks one delays no other. They read
 // the directives, interrupt cancelled jobs, complete the cancel requests for jobs that no worker
-// holds, send heartbeats, and prune. Each has its own members; they share only thread-safe ones.
+// holds, send heartbeats, prune, and keep the history. Each has its own members; they share only thread-safe ones.
 class TableAgent {
 public:
     using Time = runtime::Time;
@@ -135,7 +136,8 @@ private:
     void write_lease(Time now);
     void collect_counters();
     void read_row_security();
-    void report_runs(const control::SharedState& tables, Time now);
+    [[nodiscard]] Time keep_history(Time now);
+    [[nodiscard]] std::string history_problem() const;
     [[nodiscard]] Time prune(Time now);
 
     // The next of the times that are `phase` after the start and whole intervals apart. Different
@@ -153,6 +155,7 @@ private:
     const db::RunOptions statement_limits_;
     const std::shared_ptr<control::CancelRequests> requests_ =
         std::make_shared<control::CancelRequests>();
+    history::Recorder& recorder_ = *consumers_.front()->config().recorder;
     Time started_at_ = Time::clock::now();
     std::atomic<bool> stopping_ = false;
     std::mutex warned_mutex_;
@@ -177,7 +180,6 @@ private:
     const WorkerInfo identity_;
     std::string last_status_; // of the last heartbeat, without its times
     control::CountersByQueue unreported_;
-    Time next_run_report_ = {};
     Time next_heartbeat_{};
     control::PolledRead policies_;
     std::string row_security_; // the policies that restrict this process, if any
@@ -185,9 +187,14 @@ private:
     // For pruning_.
     Time next_pruning_{};
 
+    // For keeping_history_.
+    history::Pruner history_pruner_{queue_.database, recorder_};
+    Time next_history_pruning_{};
+
     control::MaintenanceLease lease_;
     std::promise<void> signed_off_;
-    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, signing_off_;
+    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, keeping_history_,
+        signing_off_;
 };
 
 } // namespace rowq::detail::broker

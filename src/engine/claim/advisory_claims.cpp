@@ -109,7 +109,7 @@ private:
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::RunResult settle_on(
         db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
-        const Effects& effects, db::LockWaitObserver* lock_wait);
+        const Settlement& settlement, db::LockWaitObserver* lock_wait);
     void settle_and_unlock(
         ClaimedJob& held, std::span<const db::Call> settling, const Settlement& settlement,
         db::LockWaitObserver* lock_wait);
@@ -360,8 +360,11 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
         append_calls(scan, first_limit(), next);
         db::RunResult settled;
         LockWaitWarning warning(callbacks_, id, event_name(kind));
+        history::Writes record(finished.settlement.record);
         std::tie(settled, claimed) = session->run_both(
-            {settling, {.begin = true, .commit = true, .lock_wait = &warning}}, {next, {}});
+            {settling,
+             {.begin = true, .commit = true, .lock_wait = &warning, .optional = record.optional()}},
+            {next, {}});
         check_settled(queue_, *session, settled, kind, held.content);
     });
     finished.owner->settled(failure);
@@ -392,13 +395,13 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
 // handler's writes, releases the job instead, so that it runs again without spending an attempt.
 db::RunResult AdvisoryClaims::settle_on(
     db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
-    const Effects& effects, db::LockWaitObserver* lock_wait) {
+    const Settlement& settlement, db::LockWaitObserver* lock_wait) {
     const db::Frame whole{
         .begin = true, .commit = true, .limits = queue_.limits(), .lock_wait = lock_wait};
-    const auto run = [&](std::span<const db::Call> calls, const Effects& with = {}) {
+    const auto run = [&](std::span<const db::Call> calls, const Settlement& with = {}) {
         return db::capture_error([&] {
             return db::retry_on_conflict(queue_.database, [&] {
-                if (with.empty()) return session.run(calls, whole);
+                if (with.effects.empty() && !with.record) return session.run(calls, whole);
                 auto ran = commit_if_settled(
                     queue_, session, calls, with, held.content,
                     {.begin = true, .limits = whole.limits, .lock_wait = lock_wait});
@@ -407,9 +410,9 @@ db::RunResult AdvisoryClaims::settle_on(
             });
         });
     };
-    if (!session.in_transaction()) return run(settling, effects);
+    if (!session.in_transaction()) return run(settling, settlement);
     auto settled = commit_if_settled(
-        queue_, session, settling, effects, held.content, {.lock_wait = lock_wait});
+        queue_, session, settling, settlement, held.content, {.lock_wait = lock_wait});
     if (settled.error && settled.error->cause() == ErrorCause::conflict)
         static_cast<void>(run(release_calls(queue_, held.content)));
     return settled;
@@ -424,11 +427,17 @@ void AdvisoryClaims::settle_and_unlock(
     const std::array unlocking{unlock(holder.lock.value())};
     db::RunResult settled, freed;
     if (expects_conflicts() || session->in_transaction() || !settlement.effects.empty()) {
-        settled = settle_on(*session, held, settling, settlement.effects, lock_wait);
+        settled = settle_on(*session, held, settling, settlement, lock_wait);
         freed = session->try_run({unlocking, {}});
     } else {
+        history::Writes record(settlement.record);
         std::tie(settled, freed) = session->run_both(
-            {settling, {.begin = true, .commit = true, .lock_wait = lock_wait}}, {unlocking, {}});
+            {settling,
+             {.begin = true,
+              .commit = true,
+              .lock_wait = lock_wait,
+              .optional = record.optional()}},
+            {unlocking, {}});
     }
     const auto failure =
         failure_of([&] { check_settled(queue_, *session, settled, kind, held.content); });

@@ -8,6 +8,7 @@
 #include "engine/claim/queue.hpp"
 #include "engine/claim/settle/effects.hpp"
 #include "engine/claim/skipped_rows.hpp"
+#include "engine/history/recorder.hpp"
 #include "foundation/runtime/service.hpp"
 #include "storage/db/handler_transaction.hpp"
 
@@ -108,6 +109,7 @@ struct Settlement {
     std::shared_ptr<const sql::Statement> change = {};
     Effects effects = {};  // only for a settlement that ends or suspends the job
     bool may_wait = false; // up to max_outcome_wait, for others that can share its commit
+    std::shared_ptr<history::Record> record = {}; // commits with it, if the history can be written
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.

@@ -142,6 +142,8 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
     EffectCalls merged;
     for (const auto& job : acked) merged.add(job.settlement.effects);
     const auto effects = std::move(merged).finish();
+    history::Writes records;
+    for (const auto& job : acked) records.add(job.settlement.record);
     const auto ran = db::capture_error([&] {
         const ClaimedJob& first = *acked.front().held;
         first.transaction->check_committable();
@@ -152,7 +154,8 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
         // On Citus, the handler's writes and the ack may be on different servers.
         queue_.shards->require_two_phase_commit(run_on(session, warning), first.content.shard);
         ack_batch(queue_, session, acked, tokens, warning);
-        if (!effects.empty()) static_cast<void>(session.run(effects, {.lock_wait = &warning}));
+        if (!effects.empty() || !records.empty())
+            session.run(effects, {.lock_wait = &warning, .optional = records.optional()});
         open->commit();
         return db::Results();
     });

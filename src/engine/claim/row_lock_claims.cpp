@@ -150,7 +150,7 @@ public:
 private:
     [[nodiscard]] db::RunResult settle_again(
         db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
-        const Effects& effects, LockWaitWarning& warning);
+        const Settlement& settlement, LockWaitWarning& warning);
     [[nodiscard]] ClaimResult to_jobs(Rows locked, WatchedSession session);
 };
 
@@ -193,8 +193,9 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
         const auto claiming = claim_calls(scan);
         db::RunResult settled;
         LockWaitWarning warning(callbacks_, id, event_name(kind));
+        history::Writes record(finished.settlement.record);
         std::tie(settled, claimed) = session->run_both(
-            {settling, {.commit = true, .lock_wait = &warning}},
+            {settling, {.commit = true, .lock_wait = &warning, .optional = record.optional()}},
             {claiming, {.begin = true, .limits = queue_.limits()}});
         check_settled(queue_, *session, settled, kind, finished.held->content);
     });
@@ -222,15 +223,17 @@ void RowLockClaims::settle_now(FinishedJob& finished) {
     if (calls.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
-    const auto& effects = settlement.effects;
+    history::Writes record(settlement.record);
     auto settled =
-        commits_writes || !effects.empty()
+        commits_writes || !settlement.effects.empty()
             ? commit_if_settled(
-                  queue_, *session, calls, effects, held.content, {.lock_wait = &warning})
-            : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
+                  queue_, *session, calls, settlement, held.content, {.lock_wait = &warning})
+            : session->try_run(
+                  {calls, {.commit = true, .lock_wait = &warning, .optional = record.optional()}});
     if (settled.error && settled.error->cause() == ErrorCause::conflict &&
         queue_.table.locks_separately() && !commits_writes)
-        settled = settle_again(*session, static_cast<SessionClaim&>(held), calls, effects, warning);
+        settled =
+            settle_again(*session, static_cast<SessionClaim&>(held), calls, settlement, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content);
 }
 
@@ -238,7 +241,7 @@ void RowLockClaims::settle_now(FinishedJob& finished) {
 // settlement. In the rare case that another worker claims the row first, the job runs again.
 db::RunResult RowLockClaims::settle_again(
     db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
-    const Effects& effects, LockWaitWarning& warning) {
+    const Settlement& settlement, LockWaitWarning& warning) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
         queue_.database.count_conflict();
@@ -254,7 +257,7 @@ db::RunResult RowLockClaims::settle_again(
                     "has since claimed it, or another session has locked or changed it; "
                     "the outcome was not saved and the job may run again");
             auto ran = commit_if_settled(
-                queue_, session, settling, effects, held.content, {.lock_wait = &warning});
+                queue_, session, settling, settlement, held.content, {.lock_wait = &warning});
             if (ran.error) throw Error(*ran.error);
             return std::move(ran.results);
         });
@@ -415,7 +418,12 @@ std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, 
             settle_with_writes(*session, batch, errors, warning);
         else
             settle_rows(*session, batch, errors, warning);
-        return session->run({}, {.commit = true, .lock_wait = &warning});
+        history::Writes records;
+        for (std::size_t i = 0; i < batch.size(); ++i) {
+            if (!errors[i]) records.add(batch[i].settlement.record);
+        }
+        return session->run(
+            {}, {.commit = true, .lock_wait = &warning, .optional = records.optional()});
     });
     if (!ran.error) return std::nullopt;
     return batch_error(*ran.error, batch.size());

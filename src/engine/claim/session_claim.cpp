@@ -127,7 +127,7 @@ Error lock_lost(const Queue& queue, const Id& id) {
 
 db::RunResult commit_if_settled(
     const Queue& queue, db::Connection& session, std::span<const db::Call> settling,
-    const Effects& effects, const Content& job, const db::Frame& frame) {
+    const Settlement& settlement, const Content& job, const db::Frame& frame) {
     auto* const lock_wait = frame.lock_wait;
     auto settled = session.try_run({settling, frame});
     // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
@@ -139,8 +139,10 @@ db::RunResult commit_if_settled(
         session.rollback();
         return settled;
     }
-    auto committed =
-        session.try_run({effect_calls(effects), {.commit = true, .lock_wait = lock_wait}});
+    history::Writes record(settlement.record);
+    auto committed = session.try_run(
+        {effect_calls(settlement.effects),
+         {.commit = true, .lock_wait = lock_wait, .optional = record.optional()}});
     return committed.error ? std::move(committed) : std::move(settled);
 }
 

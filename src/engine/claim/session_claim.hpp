@@ -107,7 +107,7 @@ void check_settled(
 // if the session has any, and the effects commit with it or not at all. `frame` must not commit.
 [[nodiscard]] db::RunResult commit_if_settled(
     const Queue& queue, db::Connection& session, std::span<const db::Call> settling,
-    const Effects& effects, const Content& job, const db::Frame& frame);
+    const Settlement& settlement, const Content& job, const db::Frame& frame);
 
 // Runs `work` and returns its exception, or null on success, as SettlementListener::settled()
 // expects.

@@ -1,6 +1,7 @@
 #include "engine/consume/claimer.hpp"
 
 #include "engine/claim/session_claim.hpp"
+#include "engine/consume/run_records.hpp"
 #include "foundation/base/value_conversions.hpp"
 
 #include <fmt/format.h>
@@ -24,6 +25,7 @@ Claimer::Claimer(
     DeliveryHistory& history, JobSupervisor& supervisor, ClaimErrors& errors, Reporter& reporter,
     const std::shared_ptr<Completer>& completer, std::stop_token shutdown)
     : config_(config),
+      queue_(queue),
       admission_(admission),
       delivery_history_(history),
       supervisor_(supervisor),
@@ -71,8 +73,10 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed)
         result.bytes += size_in_bytes(held->content);
         auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
         if (config_.attach) job->attach(config_.attach(job->content, false));
+        job->record = config_.recorder->begin(config_.table, job->content);
         result.jobs.push_back(std::move(job));
     }
+    record_crashes(queue_, result.jobs);
     // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
     for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {
         Job& job = as_job(result.jobs[i]);

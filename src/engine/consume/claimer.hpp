@@ -39,6 +39,7 @@ private:
     [[nodiscard]] Scheduler::ClaimResult make_jobs(admission::Admission::Result& claimed);
 
     const SubscriptionConfig& config_;
+    const claim::Queue& queue_;
     admission::Admission& admission_;
     DeliveryHistory& delivery_history_;
     JobSupervisor& supervisor_;

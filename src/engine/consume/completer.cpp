@@ -1,6 +1,7 @@
 #include "engine/consume/completer.hpp"
 
 #include "engine/claim/session_claim.hpp"
+#include "engine/consume/run_records.hpp"
 
 #include <algorithm>
 #include <future>
@@ -154,6 +155,7 @@ void Completer::end(Unsent unsent, bool flush_now) noexcept {
         finished.settlement.may_wait = unsent.may_wait;
         return send(std::move(finished), flush_now);
     }
+    if (job.record) static_cast<void>(finish_record(job, queue_.clock));
     const auto failure = claim::failure_of([&] { claims_.release(*unsent.held, false); });
     unsent.held.reset();
     on_settled(job, failure);
@@ -232,7 +234,8 @@ std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
         revoked, [&](const Job* job) { return job->wait_until_settled(deadline); }));
 }
 
-claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept {
+claim::FinishedJob Completer::prepare(
+    Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept {
     const Decision& decision = job.decision();
     claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).kind(),
@@ -248,6 +251,7 @@ claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJo
     }
     if (auto* attachment = job.attachment())
         attachment->add_effects(decision, job.ran(), settlement.effects);
+    if (job.record) settlement.record = finish_record(job, queue_.clock);
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 
@@ -290,6 +294,7 @@ void Completer::on_settled(Job& job, const std::exception_ptr& failure) noexcept
             job.decision().outcome || job.decision().termination ? "settlement" : "release",
             job.id());
     const auto feedback = error ? report_failure(job, *error) : report_success(job);
+    if (job.record) complete_record(job, error ? &*error : nullptr);
     delivery_history_.record(job, error ? &*error : nullptr);
     if (!error && job.decision().reason == Decision::Reason::no_dead_letter)
         error = policy_.check(job, dead_letter());

@@ -98,8 +98,8 @@ private:
     void end_handed_off() noexcept;
     [[nodiscard]] Decision reviewed(Job& job, const Decision& decision, Time since) noexcept;
     void settle(Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback);
-    [[nodiscard]] static claim::FinishedJob prepare(
-        Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept;
+    [[nodiscard]] claim::FinishedJob prepare(
+        Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept;
     void send(claim::FinishedJob settlement, bool flush_now) noexcept;
     void send_batch(std::vector<claim::FinishedJob> batch, bool flush_now);
     void wait_for_commit(const Job& job) const;

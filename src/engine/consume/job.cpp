@@ -96,6 +96,12 @@ std::shared_ptr<Attachment> Job::require_attachment() {
     return attachment_;
 }
 
+void Job::log(std::string_view text) {
+    if (!record || !process_.is_current()) return;
+    const std::lock_guard lock(mutex_);
+    if (held_) record->log.add(text);
+}
+
 void Job::set_progress(double fraction, std::string_view message) {
     constexpr std::size_t max_bytes = 200;
     const std::lock_guard lock(mutex_);

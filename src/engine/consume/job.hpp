@@ -174,6 +174,13 @@ public:
     [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
     [[nodiscard]] std::shared_ptr<Attachment> require_attachment(); // throws `closed`
 
+    // Set before the job is shared, unless the history is off. Whoever has taken the claim may change the record.
+    std::shared_ptr<history::Record> record;
+    void log(std::string_view text) override;
+    [[nodiscard]] std::size_t log_limit() const noexcept override {
+        return record ? record->log.max_bytes() : 0;
+    }
+
     void set_progress(double fraction, std::string_view message) override;
     [[nodiscard]] std::optional<JobProgress> progress() const;
 

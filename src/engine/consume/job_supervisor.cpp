@@ -64,7 +64,7 @@ std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) 
         if (!tables || !sql::supports_effect(queue_.table, request.effect))
             throw Error(ErrorCode::schema, "this subscription cannot complete the request");
         const control::QueueCanceller canceller(
-            queue_, config_.table, request.effect, config_.effects,
+            queue_, config_.table, request.effect, config_.effects, config_.recorder,
             queue_.database.lock_limits(std::chrono::milliseconds(500)));
         const auto found = canceller->look(job.id(), request.fingerprint, now).result;
         if (found == CancelResult::not_found || found == CancelResult::finished) continue;

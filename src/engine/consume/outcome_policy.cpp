@@ -382,7 +382,7 @@ Decision OutcomePolicy::with_failure(
     Decision decision, const Job& job, int attempt, std::string_view message,
     bool undecodable) const {
     const bool dies = decision.outcome == dead_letter();
-    if (!dies && !queue_.table.records_failures()) return decision;
+    if (!dies && !queue_.table.records_failures() && !job.record) return decision;
     std::string_view left_queue;
     if (dies && !queue_.dead_letter.empty()) left_queue = job.content.queue;
     decision.failure = query::failure_record(

@@ -29,11 +29,6 @@ void Reporter::count(const Event& event) const {
     if (event.outcome == drop()) ++counters_.dropped;
     if (event.outcome && is_retry(*event.outcome)) ++counters_.retried;
     if (event.outcome == dead_letter()) ++counters_.dead;
-    if (event.outcome && event.run_time) {
-        const bool failed = is_retry(*event.outcome) || event.outcome == dead_letter();
-        const auto time = event.run_time->count();
-        runs_of(event.job_kind) += {1, failed ? 1 : 0, time, time};
-    }
     if (event.kind != Event::Kind::started) return;
     ++counters_.started;
     if (!event.wait_time) return;
@@ -42,18 +37,6 @@ void Reporter::count(const Event& event) const {
     ++counters_.waits;
     counters_.total_wait_ms += wait;
     counters_.max_wait_ms = std::max(counters_.max_wait_ms, wait);
-}
-
-// Publishers choose the kinds, and each kind costs a statement per report.
-control::Runs& Reporter::runs_of(std::string_view kind) const {
-    constexpr std::size_t max_kinds = 50;
-    if (const auto found = runs_.find(kind); found != runs_.end()) return found->second;
-    return runs_[std::string(runs_.size() < max_kinds ? kind : "(other)")];
-}
-
-control::RunsByKind Reporter::take_runs() const {
-    const std::lock_guard lock(mutex_);
-    return std::exchange(runs_, {});
 }
 
 control::Counters Reporter::take_counters() const {

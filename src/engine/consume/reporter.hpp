@@ -39,11 +39,9 @@ public:
 
     // Returns the events since the last call, for the per-minute counters in the control tables.
     [[nodiscard]] control::Counters take_counters() const;
-    [[nodiscard]] control::RunsByKind take_runs() const;
 
 private:
     void count(const Event& event) const;
-    [[nodiscard]] control::Runs& runs_of(std::string_view kind) const;
 
     void note_outcome(Outcome outcome, const Job& job) const;
 
@@ -52,7 +50,6 @@ private:
     mutable std::mutex mutex_; // guards what follows
     mutable RecentOutcomes outcomes_;
     mutable control::Counters counters_;
-    mutable control::RunsByKind runs_;
 };
 
 } // namespace rowq::detail::consume

@@ -19,12 +19,13 @@ struct SubscriptionConfig {
     std::string queue;
     bool row_mode = false;
     Handler handler;
-    std::shared_ptr<SubscriptionOptions> options;   // rowq::Subscription sets them until start()
-    Attach attach = {};                             // set by start()
-    control::TransitionEffects effects = {};        // set by start()
-    ReadRenewedAttempts read_renewed_attempts = {}; // set by start()
-    JobPolicies policies = {};                      // set by start()
-    std::optional<Id> only_job = {};                // see Broker::run_job()
+    std::shared_ptr<SubscriptionOptions> options;     // rowq::Subscription sets them until start()
+    Attach attach = {};                               // set by start()
+    control::TransitionEffects effects = {};          // set by start()
+    ReadRenewedAttempts read_renewed_attempts = {};   // set by start()
+    JobPolicies policies = {};                        // set by start()
+    std::optional<Id> only_job = {};                  // see Broker::run_job()
+    std::shared_ptr<history::Recorder> recorder = {}; // set by start()
 
     // A job with steps learns of its renewed attempts when it reads them. On what looks like its last attempt,
     // any job needs to know before it runs. Throws Error.

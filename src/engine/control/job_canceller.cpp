@@ -54,19 +54,23 @@ lifecycle::Event event_of(sql::CancelEffect effect) noexcept {
 
 QueueCanceller::QueueCanceller(
     const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-    TransitionEffects effects, db::RunOptions limits)
+    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits)
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
-      canceller_(queue.database, view_, effect, std::move(effects), limits, queue.shards) {}
+      canceller_(
+          queue.database, view_, effect, std::move(effects), std::move(recorder), limits,
+          queue.shards) {}
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-    TransitionEffects effects, db::RunOptions limits, std::shared_ptr<query::ShardMap> shards)
+    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits,
+    std::shared_ptr<query::ShardMap> shards)
     : database_(database),
       view_(view),
       effect_(effect),
       effects_(std::move(effects)),
+      recorder_(std::move(recorder)),
       limits_(limits),
       statements_(sql::cancel_statements(view, effect)),
       shards_(std::move(shards)) {
@@ -109,6 +113,7 @@ JobCanceller::Attempt JobCanceller::attempt(
     inputs.shard = shard;
     ClaimGuard guard(database_, t_);
     bool changed = false;
+    history::Records records;
     const auto change = [&](db::Transaction& transaction) {
         if (!more.empty()) shards_->require_two_phase_commit(query::run_in(transaction), shard);
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
@@ -119,8 +124,11 @@ JobCanceller::Attempt JobCanceller::attempt(
         auto effects =
             effects_on(effects_, transaction, view_, event_of(effect_), {&job.id, 1}, now);
         effects.insert(effects.end(), more.begin(), more.end());
+        records = recorder_->records_of(transaction, t_, event_of(effect_), {&job.id, 1}, inputs);
         changed = query::run_in(transaction)(query::bind(statements_.change, inputs)).affected > 0;
-        return transaction.finish(changed ? claim::effect_calls(effects) : std::vector<db::Call>());
+        if (!changed) return transaction.finish({});
+        return transaction.finish(
+            claim::effect_calls(effects), history::Writes(records).optional());
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
     if (job.result == expected && !changed)
@@ -128,6 +136,7 @@ JobCanceller::Attempt JobCanceller::attempt(
             ErrorCode::database,
             "the database ignored the change to the job; check for a policy, trigger, rule or view")
             .at(t_.table.name(), "", id);
+    if (job.result == expected) history::write_rest_later(records);
     return job;
 }
 

@@ -21,8 +21,8 @@ class JobCanceller {
 public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-        TransitionEffects effects, db::RunOptions limits,
-        std::shared_ptr<query::ShardMap> shards = {});
+        TransitionEffects effects, std::shared_ptr<history::Recorder> recorder,
+        db::RunOptions limits, std::shared_ptr<query::ShardMap> shards = {});
 
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
@@ -53,6 +53,7 @@ private:
     const sql::TableSql& t_ = view_.t;
     sql::CancelEffect effect_;
     TransitionEffects effects_;
+    std::shared_ptr<history::Recorder> recorder_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
     std::shared_ptr<query::ShardMap> shards_;
@@ -65,7 +66,8 @@ public:
     // `table` is the description that the subscription was given.
     QueueCanceller(
         const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-        TransitionEffects effects, db::RunOptions limits);
+        TransitionEffects effects, std::shared_ptr<history::Recorder> recorder,
+        db::RunOptions limits);
     QueueCanceller(const QueueCanceller&) = delete;
     QueueCanceller& operator=(const QueueCanceller&) = delete;
 

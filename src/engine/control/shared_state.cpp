@@ -3,6 +3,7 @@
 #include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/control/heartbeat.hpp"
 #include "engine/control/limit_store.hpp"
+#include "engine/history/settings.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 
@@ -100,7 +101,7 @@ std::vector<CancelRequest> decode_requests(const db::Result& rows) {
     return requests;
 }
 
-// Fits a queue or a kind into the key of the counters.
+// Fits a queue into the key of the counters.
 std::string counter_key(std::string_view queue) {
     return printable(queue.substr(0, sql::max_shared_queue_bytes));
 }
@@ -116,14 +117,6 @@ Counters& Counters::operator+=(const Counters& other) noexcept {
     waits += other.waits;
     total_wait_ms += other.total_wait_ms;
     max_wait_ms = std::max(max_wait_ms, other.max_wait_ms);
-    return *this;
-}
-
-Runs& Runs::operator+=(const Runs& other) noexcept {
-    count += other.count;
-    failed += other.failed;
-    total_us += other.total_us;
-    max_us = std::max(max_us, other.max_us);
     return *this;
 }
 
@@ -211,6 +204,9 @@ Directives SharedState::directives(const sql::LimitSql* limits, PolledRead* poll
         if (action == "pause") {
             found.pauses.push_back(
                 {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
+        } else if (action == "history") {
+            if (auto settings = history::decode_settings(name))
+                found.history.push_back(std::move(*settings));
         } else if (action == "maintain") {
             found.leases.push_back({text_at(rows, i, 2), name});
         } else if (kind != record_kinds.end()) { // a later version may add other actions
@@ -291,6 +287,12 @@ bool SharedState::resume(const std::string& queue) {
                 db::make_call(sql_.delete_pauses)}) > 0;
 }
 
+void SharedState::set_history(const HistorySettings& settings) const {
+    write({db::make_call(
+        sql_.upsert_record, {fmt::format("zh-{:x}", claim::lock_number({settings.queue})),
+                             std::string("history"), history::encode_settings(settings)})});
+}
+
 void SharedState::add_request(const CancelRequest& request) {
     const std::string action(sql::cancel_actions.at(static_cast<std::size_t>(request.effect)));
     write({db::make_call(
@@ -342,42 +344,6 @@ void SharedState::prune() const {
             db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
             db::make_call(sql_.prune_records)},
         limits_);
-    if (Schema(schema_).locate(sql::run_stats_table) == TableAccess::readable)
-        write({db::make_call(sql_.prune_runs)});
-}
-
-bool SharedState::add_runs(const std::map<std::string, RunsByKind>& by_queue) const try {
-    std::vector<db::Call> calls;
-    for (const auto& [queue, kinds] : by_queue) {
-        for (const auto& [kind, runs] : kinds)
-            calls.push_back(db::make_call(
-                sql_.add_runs, {counter_key(queue), counter_key(kind), runs.count, runs.failed,
-                                runs.total_us, runs.max_us}));
-    }
-    if (!calls.empty()) write(calls);
-    return true;
-} catch (const Error& error) {
-    if (!is_unavailable(error)) throw;
-    return false;
-}
-
-std::vector<RunStats> SharedState::run_stats(Timestamp since) {
-    using std::chrono::microseconds;
-    schema_.require(schema_.locate(sql::run_stats_table), "reading run times", grants());
-    const std::int64_t start =
-        std::chrono::floor<std::chrono::milliseconds>(since).time_since_epoch().count();
-    const auto rows = read(db::make_call(sql_.select_runs, {start}));
-    std::vector<RunStats> all;
-    for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto at = [&](std::size_t column) {
-            return std::max<std::int64_t>(integer_at(rows, i, column), 0);
-        };
-        if (const auto runs = at(2); runs > 0)
-            all.push_back(
-                {text_at(rows, i, 0), text_at(rows, i, 1), runs, std::min(at(3), runs),
-                 microseconds(at(4) / runs), microseconds(at(5))});
-    }
-    return all;
 }
 
 std::vector<WorkerInfo> SharedState::workers() {

@@ -9,6 +9,7 @@
 #include "storage/sql/control/shared_state.hpp"
 #include "storage/sql/states/cancel.hpp"
 
+#include <rowq/history.hpp>
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
 
@@ -48,6 +49,7 @@ struct Directives {
     // Reports each pause or limit, once, that stays in effect although its row is gone.
     std::vector<std::string> warnings = {};
     std::vector<MaintenanceLeaseRow> leases = {}; // the live ones
+    std::vector<HistorySettings> history = {};
 };
 
 enum class RecordKind : std::uint8_t { pause, limit, per_key_limit };
@@ -72,17 +74,6 @@ struct Counters {
 };
 using CountersByQueue = std::map<std::string, Counters>;
 
-// The settled handler runs of one kind since the last report; see rowq::RunStats.
-struct Runs {
-    std::int64_t count = 0;
-    std::int64_t failed = 0;
-    std::int64_t total_us = 0;
-    std::int64_t max_us = 0;
-
-    Runs& operator+=(const Runs& other) noexcept;
-};
-using RunsByKind = std::map<std::string, Runs, std::less<>>;
-
 // Whether an error of SharedState means that the control tables are missing or not permitted.
 [[nodiscard]] bool is_unavailable(const Error& error) noexcept;
 // Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
@@ -104,6 +95,7 @@ public:
     // Calls locate(), and throws `schema` with a hint unless the tables are readable. `feature`
     // starts the message, as in "pausing a queue".
     void require(std::string_view feature);
+    [[nodiscard]] const Schema& schema() const noexcept { return schema_; }
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
@@ -117,6 +109,7 @@ public:
     // An empty queue name stands for the whole table.
     void pause(const std::string& queue);
     bool resume(const std::string& queue); // for the whole table, ends every pause
+    void set_history(const HistorySettings& settings) const; // replaces those of its queue
     void add_request(const CancelRequest& request);
     [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
     void remove_request(const std::string& id) const;
@@ -131,10 +124,6 @@ public:
     void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
     void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
     void prune() const; // deletes the rows of dead workers, and old counters and records
-    // rowq_run_stats is newer than the other tables, which must keep working without it. So this has
-    // a transaction of its own, and returns false if the table is missing or not permitted.
-    [[nodiscard]] bool add_runs(const std::map<std::string, RunsByKind>& by_queue) const;
-    [[nodiscard]] std::vector<RunStats> run_stats(Timestamp since);
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
     // The minutes from `since` on in which anything was counted.

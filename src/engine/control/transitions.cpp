@@ -48,6 +48,7 @@ claim::Effects effects_on(
 std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limits) const {
     std::int64_t changed = 0;
     ClaimGuard guard(database, view.t);
+    history::Records records;
     const auto work = [&](db::Transaction& in) {
         std::map<std::string, std::vector<Id>> by_destination;
         for (const auto& locked : in.run(calls_for(ids, {&statements.lock, 1}))) {
@@ -58,6 +59,7 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
             }
         }
         changed = 0;
+        records.clear();
         claim::Effects all;
         for (auto& [destination, jobs] : by_destination) {
             if (narrow) jobs = narrow(std::move(jobs), in);
@@ -67,6 +69,10 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
                 std::ranges::move(
                     effects_on(effects, in, view, event, jobs, inputs.now),
                     std::back_inserter(all));
+            if (recorder != nullptr)
+                std::ranges::move(
+                    recorder->records_of(in, view.t, event, jobs, inputs),
+                    std::back_inserter(records));
             const auto& steps = destination.empty() ? statements.change : statements.move;
             const auto calls = calls_for(jobs, steps, destination);
             const auto results = in.run(calls);
@@ -74,9 +80,10 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
             for (std::size_t i = steps.size(); i <= results.size(); i += steps.size())
                 changed += results[i - 1].affected;
         }
-        return in.finish(claim::effect_calls(all));
+        return in.finish(claim::effect_calls(all), history::Writes(records).optional());
     };
     database.transact(work, limits);
+    history::write_rest_later(records);
     return changed;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "engine/claim/settle/effects.hpp"
+#include "engine/history/recorder.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/states/bulk_changes.hpp"
 
@@ -63,6 +64,7 @@ struct BatchTransition {
     query::Inputs inputs; // every job moves to `destination`, unless that is empty
     // Returns those of the locked jobs that meet a condition that SQL cannot test. Optional.
     std::function<std::vector<Id>(std::vector<Id>, db::Transaction&)> narrow = {};
+    history::Recorder* recorder = nullptr; // for an event that the history records
 };
 
 } // namespace rowq::detail::control

@@ -195,7 +195,9 @@ bool Resolver::consume_wakeups() {
         const bool adds_wakeups = std::ranges::any_of(effects, &claim::Effect::joins_lists);
         has_more =
             (has_more || adds_wakeups) && (!pass->has_skipped_jobs() || !pass->changes().empty());
-        return in.finish(claim::effect_calls(effects, claim::effect_calls(upkeep)));
+        return in.finish(
+            claim::effect_calls(effects, claim::effect_calls(upkeep)),
+            history::Writes(pass->records()).optional());
     };
     try {
         // If a crash undoes the pass, it also brings the wake-ups back.
@@ -217,8 +219,8 @@ void Resolver::resolve_or_isolate(const Names& jobs) try {
     if (jobs.empty()) return;
     std::optional<WakePass> pass;
     store_->transact_briefly([&](db::Transaction& in) {
-        return in.finish(
-            claim::effect_calls(pass.emplace(*store_, &in, WakePass::Actor::worker).resolve(jobs)));
+        const auto effects = pass.emplace(*store_, &in, WakePass::Actor::worker).resolve(jobs);
+        return in.finish(claim::effect_calls(effects), history::Writes(pass->records()).optional());
     });
     report(pass.value());
 } catch (const Error& error) {
@@ -240,6 +242,7 @@ void Resolver::resolve_or_isolate(const Names& jobs) try {
 
 void Resolver::report(const WakePass& pass) {
     changes_ += pass.changes().size();
+    history::write_rest_later(pass.records());
     pass.wake_queues();
     const auto& table = store_->described().name();
     for (const auto& [job, event] : pass.changes()) {

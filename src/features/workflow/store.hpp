@@ -120,6 +120,8 @@ public:
     [[nodiscard]] claim::Effect open_group(const std::string& name);
     [[nodiscard]] Effects close_group(const std::string& name, ResultState state);
 
+    std::shared_ptr<history::Recorder> recorder; // set in a worker, before its resolver starts
+
     // Makes a queue's subscriptions poll.
     void wake(const std::string& queue) const;
 

@@ -229,6 +229,13 @@ void WakePass::apply(const Plan& planned) {
         else if (expires || versions.contains({key, one.waits.front().version}))
             change(job->second, one);
     }
+    std::vector<Id> expired;
+    for (const auto& one : changes_) {
+        if (one.event == lifecycle::Event::expire) expired.push_back(one.job.id);
+    }
+    if (store_.recorder)
+        records_ = store_.recorder->records_of(
+            *in_, sql_.table(), lifecycle::Event::expire, expired, {.now = now_});
 }
 
 // Returns the jobs to expire that no worker holds, and that have still not started.

@@ -41,6 +41,8 @@ public:
         lifecycle::Event event;
     };
     [[nodiscard]] const std::vector<Change>& changes() const noexcept { return changes_; }
+    // They must commit with the statements of resolve(). Only a worker has any.
+    [[nodiscard]] const history::Records& records() const noexcept { return records_; }
     [[nodiscard]] bool has_skipped_jobs() const noexcept { return has_skipped_jobs_; }
     // Call after the commit.
     void wake_queues() const;
@@ -76,6 +78,7 @@ private:
     std::map<std::string, bool> complete_groups_;
     std::optional<control::ClaimGuard> guard_;
     Effects effects_;
+    history::Records records_;
     std::vector<Change> changes_;
     bool has_skipped_jobs_ = false;
 };

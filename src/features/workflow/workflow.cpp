@@ -97,6 +97,9 @@ public:
         };
     }
 
+    void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) override {
+        table_for(table).store->recorder = std::move(recorder);
+    }
     control::TransitionEffects effects_for(const TableSpec& table) override {
         return transition_effects(table_for(table).store);
     }

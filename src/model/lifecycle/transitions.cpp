@@ -93,6 +93,26 @@ bool has_effects(Event event, std::optional<JobState> state) {
     });
 }
 
+std::optional<RunOutcome> recorded_as(Event event) noexcept {
+    switch (event) {
+    case Event::ack: return RunOutcome::succeeded;
+    case Event::drop: return RunOutcome::dropped;
+    case Event::retry:
+    case Event::retry_later: return RunOutcome::failed;
+    case Event::snooze: return RunOutcome::snoozed;
+    case Event::release: return RunOutcome::interrupted;
+    case Event::wait: return RunOutcome::suspended;
+    case Event::die: return RunOutcome::dead;
+    case Event::expire: return RunOutcome::expired;
+    case Event::retry_now: return RunOutcome::retried;
+    case Event::move: return RunOutcome::moved;
+    case Event::cancel: return RunOutcome::cancelled;
+    case Event::remove: return RunOutcome::deleted;
+    case Event::redrive: return RunOutcome::redriven;
+    default: return std::nullopt;
+    }
+}
+
 ResultState result_of(State state) noexcept {
     switch (state) {
     case State::done: return ResultState::done;
@@ -141,3 +161,23 @@ std::string_view name_of(Event event) noexcept {
 }
 
 } // namespace rowq::detail::lifecycle
+
+namespace rowq {
+
+// The history stores these names, so they must never change.
+constexpr std::array<std::string_view, 15> run_outcome_names{
+    "succeeded", "dropped", "failed",    "dead",    "crashed",  "lost",    "interrupted", "snoozed",
+    "suspended", "expired", "cancelled", "deleted", "redriven", "retried", "moved"};
+static_assert(run_outcome_names.size() == static_cast<std::size_t>(RunOutcome::moved) + 1);
+
+std::string_view to_string(RunOutcome outcome) noexcept {
+    return run_outcome_names[static_cast<std::size_t>(outcome)];
+}
+
+std::optional<RunOutcome> parse_run_outcome(std::string_view name) noexcept {
+    const auto* found = std::ranges::find(run_outcome_names, name);
+    if (found == run_outcome_names.end()) return std::nullopt;
+    return static_cast<RunOutcome>(found - run_outcome_names.begin());
+}
+
+} // namespace rowq

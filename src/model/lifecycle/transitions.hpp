@@ -8,6 +8,7 @@
 // and the test of all pairs are generated from this table.
 #pragma once
 
+#include <rowq/history.hpp>
 #include <rowq/job_info.hpp>
 #include <rowq/workflow.hpp>
 
@@ -97,6 +98,9 @@ struct Transition {
 [[nodiscard]] std::vector<JobState> unclaimed_states_for(Event event);
 // Whether the event has effects in this state or, without one, in any.
 [[nodiscard]] bool has_effects(Event event, std::optional<JobState> state = {});
+
+// The outcome of the record that the event adds to the history, whatever the job's state. Empty if it adds none.
+[[nodiscard]] std::optional<RunOutcome> recorded_as(Event event) noexcept;
 
 // A job that has ended gives up its unique key, and does not run again by itself.
 [[nodiscard]] constexpr bool has_ended(State state) noexcept {

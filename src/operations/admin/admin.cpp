@@ -9,6 +9,7 @@
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/explain/explain.hpp"
+#include "operations/admin/history.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/limits.hpp"
@@ -113,7 +114,7 @@ CancelResult cancel_job(
     const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
     const auto view = view_with_job(tables, *id, effect);
     const control::JobCanceller canceller(
-        target.database, view, effect, transition_effects(target),
+        target.database, view, effect, transition_effects(target), recorder_for(target),
         target.database.lock_limits(default_lock_timeout));
     auto job = canceller.attempt(*id, 0, target.now);
     if (job.result != CancelResult::requested) {
@@ -183,6 +184,7 @@ public:
     std::int64_t move(const std::string& to) {
         require_state(Event::move, "moved (a redrive moves dead ones)");
         check_destination(to);
+        inputs_.destination = to;
         return run(Event::move, [&](const sql::JobView& view) {
             return sql::move_statements(view, filter_, to);
         });
@@ -406,7 +408,7 @@ private:
         const sql::JobView view{target_.table_sql()};
         const auto effect = sql::cancel_effect(target_.table);
         const control::JobCanceller canceller(
-            target_.database, view, effect, transition_effects(target_),
+            target_.database, view, effect, transition_effects(target_), recorder_for(target_),
             target_.database.lock_limits(default_lock_timeout));
         std::vector<control::JobCanceller::Attempt> jobs;
         for (const auto& id : ids) {
@@ -445,7 +447,7 @@ Timestamp first_minute_of(const Target& target, std::chrono::minutes period) {
     return std::chrono::floor<minutes>(target.now) - period + minutes(1);
 }
 
-void check_pausable(const TableSpec& table, const std::optional<std::string>& queue) {
+void check_queue_name(const TableSpec& table, const std::optional<std::string>& queue) {
     if (!queue) return;
     if (!table.has(Role::queue))
         reject_argument(table, "the table has no queue column: leave the queue out");
@@ -463,7 +465,7 @@ bool has_pause(control::SharedState& shared, const std::optional<std::string>& q
 // These do not touch the job table, so they work while a migration has it locked.
 bool pause(
     db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
-    check_pausable(table, queue);
+    check_queue_name(table, queue);
     auto shared = require_shared_state(database, table, "pausing a queue");
     const bool was_paused = has_pause(shared, queue);
     shared.pause(queue.value_or("")); // restores its row or its record, if one is missing
@@ -472,7 +474,7 @@ bool pause(
 
 bool resume(
     db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
-    check_pausable(table, queue);
+    check_queue_name(table, queue);
     auto shared = require_shared_state(database, table, "resuming a queue");
     if (queue && has_pause(shared, std::nullopt))
         reject_argument(
@@ -596,13 +598,6 @@ std::vector<Activity> Admin::activity(
     return all;
 }
 
-std::vector<RunStats> Admin::run_stats(std::chrono::minutes period) const {
-    const auto target = source_->open();
-    const Timestamp first = admin::first_minute_of(target, period);
-    return admin::require_shared_state(target.database, target.table, "reading run times")
-        .run_stats(first);
-}
-
 std::vector<WorkerInfo> Admin::workers() const {
     return admin::require_shared_state(
                *source_->database(), source_->described(), "listing workers")
@@ -644,6 +639,30 @@ CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
 
 CancelResult Admin::delete_job(const Id& id, std::chrono::milliseconds wait) const {
     return admin::cancel_job(admin::JobTables(source_->open()), id, true, wait);
+}
+
+// The history of runs.
+
+RunPage Admin::history(const RunQuery& query) const {
+    return admin::read_history(source_->open(), query);
+}
+
+RunStatsReport Admin::run_stats(const RunStatsQuery& query) const {
+    return admin::run_stats(source_->open(), query);
+}
+
+std::vector<HistorySettings> Admin::history_settings() const {
+    return admin::history_settings(source_->open());
+}
+
+void Admin::set_history(const HistorySettings& changes) const {
+    if (!changes.queue.empty()) admin::check_queue_name(source_->described(), changes.queue);
+    admin::set_history(source_->open(), changes);
+}
+
+void Admin::reset_history(const std::string& queue) const {
+    if (!queue.empty()) admin::check_queue_name(source_->described(), queue);
+    admin::reset_history(source_->open(), queue);
 }
 
 // Diagnosis of one job.

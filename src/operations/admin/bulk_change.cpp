@@ -2,6 +2,7 @@
 
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/error_groups.hpp"
+#include "operations/admin/history.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/workflows.hpp"
@@ -34,6 +35,7 @@ BulkChange::BulkChange(
       filter_(filter),
       event_(event),
       effects_(transition_effects(tables.target())),
+      recorder_(recorder_for(tables.target())),
       statements_(std::move(statements)),
       inputs_(std::move(inputs)),
       live_(tables.live()) {}
@@ -169,7 +171,8 @@ control::BatchTransition BulkChange::transition_in(const sql::JobView& view) con
         [this, &view](std::vector<Id> locked, db::Transaction& in) {
             if (with_locked_jobs) with_locked_jobs(in);
             return in_error_group(view, std::move(locked), &in);
-        }};
+        },
+        recorder_.get()};
 }
 
 db::Results BulkChange::read_matching(

@@ -50,6 +50,7 @@ private:
     const JobFilter& filter_;
     lifecycle::Event event_;
     control::TransitionEffects effects_;
+    std::shared_ptr<history::Recorder> recorder_;
     Statements statements_;
     query::Inputs inputs_;
     LiveState live_;

@@ -49,6 +49,13 @@ public:
     virtual void blocked() = 0;
 };
 
+// Writes that commit with a transaction if they can, but must not make it fail. If the database rejects one, or
+// it waits for a lock for a second, the transaction goes on, with some or none of them.
+struct OptionalWrites {
+    std::vector<Call> calls;
+    std::function<void(const Error&)> on_failure;
+};
+
 // Transaction control and timeouts for one run (a list of statements that are sent together).
 struct Frame {
     bool begin = false;     // open a transaction first
@@ -58,6 +65,9 @@ struct Frame {
     // is notified while they do. The statement timeout still limits other delays, and the shutdown
     // deadline limits every wait.
     LockWaitObserver* lock_wait = nullptr;
+    // Precede the calls, in a transaction that is open or that this run begins. Only MySQL needs another
+    // round trip for them. Not for a UserSession, nor for the second run of run_both().
+    const OptionalWrites* optional = nullptr;
 };
 
 // The arguments of Connection::run(). `RunResult` holds its results or its error.
@@ -178,6 +188,24 @@ public:
     virtual void close() noexcept = 0;
 
 protected:
+    // Sends `frame.optional` by itself, and returns the frame for the rest of the run.
+    [[nodiscard]] Frame send_optional(Frame frame) try {
+        const auto& writes = *std::exchange(frame.optional, nullptr);
+        const Frame opening{.begin = std::exchange(frame.begin, false), .limits = frame.limits};
+        if (const auto error = try_writes(writes.calls, opening)) writes.on_failure(*error);
+        return frame;
+    } catch (const Error&) {
+        if (frame.commit) rollback();
+        throw;
+    }
+    // Returns an error that the transaction has survived, and throws any other.
+    [[nodiscard]] virtual std::optional<Error> try_writes(
+        std::span<const Call> calls, Frame frame) {
+        auto error = try_run({calls, frame}).error;
+        if (error && !in_transaction()) throw Error(*error);
+        return error;
+    }
+
     // Returns `error` unchanged, and notifies the pool if it shows that the server is read-only, as
     // after a failover. The PostgreSQL and MySQL drivers pass statement errors through this.
     [[nodiscard]] Error observed(Error error) const {
@@ -203,12 +231,15 @@ public:
     Transaction(Runner& session, Frame frame) noexcept : session_(session), frame_(frame) {}
 
     Results run(std::span<const Call> calls) { return send(calls, false); }
-    Results finish(std::span<const Call> calls) { return send(calls, frame_.commit); }
+    Results finish(std::span<const Call> calls, const OptionalWrites* optional = nullptr) {
+        return send(calls, frame_.commit, optional);
+    }
 
 private:
-    Results send(std::span<const Call> calls, bool commit) {
+    Results send(
+        std::span<const Call> calls, bool commit, const OptionalWrites* optional = nullptr) {
         const bool begin = std::exchange(frame_.begin, false);
-        return session_.run(calls, {begin, commit, frame_.limits});
+        return session_.run(calls, {begin, commit, frame_.limits, nullptr, optional});
     }
 
     Runner& session_;

@@ -150,6 +150,8 @@ void read_output(
     case sql::Output::queue: row.content.queue = as_text(value).value_or(""); break;
     case sql::Output::kind: row.content.kind = as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
+    case sql::Output::unique_key: row.content.unique_key = as_text(value); break;
+    case sql::Output::job_priority: row.content.priority = as_integer(value); break;
     case sql::Output::shard:
         row.content.shard = static_cast<Shard>(as_integer(value).value_or(0));
         break;
@@ -301,13 +303,13 @@ std::shared_ptr<const Failure> failure_record(
     };
     auto failure = std::make_shared<Failure>();
     failure->attempt = std::min(attempt, limits.attempt);
-
+    failure->message = error_within(max_message_bytes);
     failure->last_error = error_within(std::min(max_message_bytes, limits.last_error_bytes));
     if (!table.has(Role::errors)) return failure;
     nlohmann::json entry{
         {"time", format_timestamp(time) + "Z"},
         {"worker", fitted(worker_name(), max_name_bytes)},
-        {"message", error_within(max_message_bytes)}};
+        {"message", failure->message}};
     if (attempt > 0) entry["attempt"] = attempt;
     if (!left_queue.empty()) entry["queue"] = fitted(left_queue, max_name_bytes);
     if (undecodable) entry["code"] = "undecodable";

@@ -55,7 +55,8 @@ struct ExcludedIds {
 struct Failure {
     std::int64_t attempt = 0;
     std::string last_error;
-    std::string entry; // a JSON object
+    std::string entry;        // a JSON object
+    std::string message = {}; // the error, even if the table has no room for it
 };
 
 // Values for all statement parameters. Callers set only those that their statement uses.

@@ -80,6 +80,8 @@ enum class Output : std::uint8_t {
     queue,
     kind,          // text
     partition_key, // text
+    unique_key,
+    job_priority, // for the history, also if claims do not sort by it
     shard,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,

@@ -196,6 +196,10 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (table.all_groups()) columns.push_back(group_column());
     if (table.keyed())
         columns.push_back({as_text(column(Role::partition_key)), Output::partition_key});
+    if (has(Role::unique_key)) columns.push_back({column(Role::unique_key), Output::unique_key});
+    if (const auto* priority = find(Role::priority); priority != nullptr && is_integer(*priority))
+        columns.push_back(
+            {column(Role::priority) + " + 0", Output::job_priority}); // the sort key has its name
     if (table.sharded()) columns.push_back({column(Role::bucket), Output::shard});
     if (const auto& json = table.json_columns()) {
         for (const auto& each : json->headers)

@@ -44,9 +44,28 @@ Error current_error() {
     }
 }
 
+bool has_dependent_writes(const Settlement& settlement) {
+    return !settlement.effects.empty() || settlement.record;
+}
+
+Inputs listed_leases(
+    const Queue& queue, Shard shard, std::span<const Id> ids, std::span<const Timestamp> tokens) {
+    auto inputs = queue.inputs();
+    inputs.shard = shard;
+    inputs.limit = std::ssize(ids);
+    inputs.ids = queue.dialect.list_of(ids);
+    inputs.tokens = queue.dialect.list_of(ids, tokens, queue.table.time(Role::locked_until));
+    return inputs;
+}
+
+const sql::SettlementPlan::ByList* list_statements_of(const Queue& queue) {
+    return std::get_if<sql::SettlementPlan::ByList>(&queue.plan.settlement.batching);
+}
+
 } // namespace
 
-void SettlementBatch::clear() noexcept {
+void SettlementBatch::clear(OnMiss on_miss) noexcept {
+    on_miss_ = on_miss;
     count_ = 0;
     singles_.clear();
     acks_.clear();
@@ -61,8 +80,12 @@ void SettlementBatch::add(
         !settlement.unstarted && !settlement.change &&
         custom_settlement(queue, settlement) == nullptr &&
         (settlement.kind == Outcome::Kind::ack || settlement.kind == Outcome::Kind::drop);
-    const auto* by_list = std::get_if<sql::SettlementPlan::ByList>(&queue.plan.settlement.batching);
+    const auto* by_list = list_statements_of(queue);
     if (!ack || by_list == nullptr) {
+        if (on_miss_ == OnMiss::fail && by_list != nullptr)
+            calls_.push_back(query::bind(
+                by_list->lock_or_fail,
+                listed_leases(queue, content.shard, {&content.id, 1}, {&token, 1})));
         auto calls = settlement_calls(queue, content, settlement, token);
         singles_.push_back({number, calls.size()});
         std::move(calls.begin(), calls.end(), std::back_inserter(calls_));
@@ -80,15 +103,16 @@ void SettlementBatch::add(
     found->tokens.push_back(token);
 }
 
-std::span<const db::Call> SettlementBatch::calls() {
+std::span<const db::Call> SettlementBatch::calls(std::vector<db::Call> more) {
     for (const auto& acks : acks_) {
-        auto inputs = acks.queue->inputs();
-        inputs.shard = acks.shard;
-        inputs.ids = acks.queue->dialect.list_of(acks.ids);
-        inputs.tokens = acks.queue->dialect.list_of(
-            acks.ids, acks.tokens, acks.queue->table.time(Role::locked_until));
-        for (const auto& step : acks.steps) calls_.push_back(query::bind(step, inputs));
+        const auto inputs = listed_leases(*acks.queue, acks.shard, acks.ids, acks.tokens);
+        calls_.push_back(query::bind(
+            on_miss_ == OnMiss::fail ? list_statements_of(*acks.queue)->ack_or_fail
+                                     : acks.steps.front(),
+            inputs));
+        for (const auto& step : acks.steps.subspan(1)) calls_.push_back(query::bind(step, inputs));
     }
+    std::ranges::move(more, std::back_inserter(calls_));
     return calls_;
 }
 
@@ -96,6 +120,7 @@ std::vector<bool> SettlementBatch::changed(db::Results results) const {
     std::vector<bool> changed(count_, true);
     std::size_t call = 0;
     for (const auto& single : singles_) {
+        if (on_miss_ == OnMiss::fail) ++call;
         if (single.calls > 0) changed[single.number] = results.at(call).affected > 0;
         call += single.calls;
     }
@@ -360,18 +385,48 @@ std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     return std::nullopt;
 }
 
-std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementBatch& batch) {
-    batch.clear();
+void Settler::fill(
+    SettlementBatch& batch, std::span<const Item> items, SettlementBatch::OnMiss on_miss) {
+    batch.clear(on_miss);
     for (std::size_t i = 0; i < items.size(); ++i)
         batch.add(
             i, items[i].source->queue_, items[i].held->content, items[i].settlement,
             items[i].tokens.front());
-    const auto calls = batch.calls();
+}
+
+// Nearly every job has a record, so records must not cost a second round trip as effects do. They are sent along,
+// behind statements that fail if a lease is lost. Returns nothing if this does not apply or the database has
+// rejected it. The caller then takes two steps, which tell what is wrong.
+std::optional<std::vector<bool>> Settler::commit_with_records(
+    std::span<const Item> items, const db::RunOptions& limits, SettlementBatch& batch) {
+    history::Writes records;
+    for (const auto& item : items) {
+        const auto& queue = item.source->queue_;
+        if (item.alone || !item.settlement.effects.empty() ||
+            list_statements_of(queue) == nullptr || queue.table.sharded())
+            return std::nullopt;
+        records.add(item.settlement.record);
+    }
+    if (records.empty()) return std::nullopt;
+    fill(batch, items, SettlementBatch::OnMiss::fail);
+    try {
+        return batch.changed(
+            items[0].source->queue_.write(0, limits, batch.calls(records.calls())));
+    } catch (const Error& error) {
+        if (is_unreachable(error) && error.cause() != ErrorCause::lock_not_available) throw;
+        return std::nullopt;
+    }
+}
+
+std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementBatch& batch) {
     auto limits = items.front().source->queue_.limits();
     limits.lock = settlement_lock_timeout;
+    if (auto changed = commit_with_records(items, limits, batch)) return std::move(*changed);
+    fill(batch, items, SettlementBatch::OnMiss::report);
+    const auto calls = batch.calls();
     // On a server, the statements themselves fail if an ack of a sequence misses its row.
     const auto needs_results = [&](const Item& one) {
-        return !one.settlement.effects.empty() ||
+        return has_dependent_writes(one.settlement) ||
                (sql::capabilities_of(database_.kind()).single_writer && acks_in_order(one));
     };
     if (std::ranges::any_of(items, needs_results))
@@ -387,16 +442,18 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
 }
 
 // Tries each possible lease token. Returns true if one matched and the row was settled.
-bool Settler::commit_alone(const Item& item) {
+bool Settler::commit_alone(const Item& item, SettlementBatch& batch) {
     auto limits = item.source->queue_.limits();
     limits.lock = expired_while_blocked(item) ? max_blocked_delay : settlement_lock_timeout;
+    if (const auto changed = commit_with_records({&item, 1}, limits, batch))
+        return changed->front();
     const auto& queue = item.source->queue_;
     const auto& job = item.held->content;
     return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) -> bool {
         const bool is_custom = confirms_token(queue, item.settlement);
         const auto calls =
             is_custom ? SettlementCalls() : settlement_calls(queue, job, item.settlement, token);
-        if (!is_custom && item.settlement.effects.empty())
+        if (!is_custom && !has_dependent_writes(item.settlement))
             return !changed_nothing(queue.write(job.shard, limits, calls));
         const auto change = [&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
@@ -418,10 +475,13 @@ std::vector<bool> Settler::commit_with_effects(
         queue.shards->require_two_phase_commit(query::run_in(transaction), shard);
         changed = change(transaction);
         EffectCalls effects;
+        history::Writes records;
         for (std::size_t i = 0; i < items.size(); ++i) {
-            if (changed[i]) effects.add(items[i].settlement.effects);
+            if (!changed[i]) continue;
+            effects.add(items[i].settlement.effects);
+            records.add(items[i].settlement.record);
         }
-        return transaction.finish(std::move(effects).finish());
+        return transaction.finish(std::move(effects).finish(), records.optional());
     };
     queue.transact(shard, limits, work);
     return changed;
@@ -441,7 +501,7 @@ void Settler::settle_alone(Item& item, Round& round) {
     item.tried_at = std::chrono::steady_clock::now();
     try {
         prepare_leases({&item, 1});
-        if (commit_alone(item)) return report_result(item, nullptr);
+        if (commit_alone(item, round.lane.batch)) return report_result(item, nullptr);
     } catch (const Error& error) {
         if (error.cause() == ErrorCause::lock_not_available) ++round.lock_timeouts_of(item).rows;
         return retry_or_fail(item, error, round);

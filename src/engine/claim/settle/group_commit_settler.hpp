@@ -30,15 +30,17 @@ namespace rowq::detail::claim {
 // that each time would cost more than the settlements themselves.
 class SettlementBatch {
 public:
-    void clear() noexcept;
+    // What the statements do if a job has lost its lease. `fail` needs SettlementPlan::ByList.
+    enum class OnMiss : std::uint8_t { report, fail };
+    void clear(OnMiss on_miss = OnMiss::report) noexcept;
 
     // `number` is the settlement's index in changed(). Numbers start at 0 and have no gaps.
     void add(
         std::size_t number, const Queue& queue, const Content& content,
         const Settlement& settlement, Timestamp token);
 
-    // Returns the statements to execute in order. Call once, after the last add().
-    [[nodiscard]] std::span<const db::Call> calls();
+    // Returns the statements to execute in order, followed by `more`. Call once, after the last add().
+    [[nodiscard]] std::span<const db::Call> calls(std::vector<db::Call> more = {});
 
     // Given the results of calls(), returns for each settlement whether it changed its row.
     [[nodiscard]] std::vector<bool> changed(db::Results results) const;
@@ -57,6 +59,7 @@ private:
         std::size_t calls;
     };
 
+    OnMiss on_miss_ = OnMiss::report;
     std::size_t count_ = 0;
     std::vector<Single> singles_;
     std::vector<Acks> acks_;
@@ -196,8 +199,12 @@ private:
 
     [[nodiscard]] std::vector<bool> commit_batch(
         std::span<const Item> items, SettlementBatch& batch);
-    [[nodiscard]] bool commit_alone(const Item& item);
-    // Commits `change`, which returns for each item whether it changed its row, and the effects of
+    [[nodiscard]] bool commit_alone(const Item& item, SettlementBatch& batch);
+    [[nodiscard]] static std::optional<std::vector<bool>> commit_with_records(
+        std::span<const Item> items, const db::RunOptions& limits, SettlementBatch& batch);
+    static void fill(
+        SettlementBatch& batch, std::span<const Item> items, SettlementBatch::OnMiss on_miss);
+    // Commits `change`, which returns for each item whether it changed its row, and the effects and records of
     // those that it did change.
     [[nodiscard]] std::vector<bool> commit_with_effects(
         std::span<const Item> items, const db::RunOptions& limits,

@@ -3,6 +3,7 @@
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
+#include "operations/admin/history.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/limits.hpp"
 #include "operations/admin/scan_walker.hpp"
@@ -526,10 +527,11 @@ private:
     void check_failing_kinds() try {
         constexpr std::int64_t many = 20;
         if (!live().available || !tables_->target().table.has(Role::kind)) return;
-        auto shared = require_shared_state(exam_.database(), tables_->target().table, "");
         std::map<std::pair<std::string, std::string>, std::int64_t> failing;
         for (const int minutes : {2, 15}) {
-            for (const auto& one : shared.run_stats(now() - std::chrono::minutes(minutes))) {
+            for (const auto& one :
+                 run_stats(tables_->target(), {{.since = now() - std::chrono::minutes(minutes)}})
+                     .stats) {
                 if (!one.kind.empty() && one.failed == one.runs && one.runs >= many)
                     failing[{one.queue, one.kind}] = one.runs;
             }

@@ -62,6 +62,7 @@ auto MysqlConnection::with_timeout(
 }
 
 Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
+    if (frame.optional != nullptr) frame = send_optional(frame);
     const bool resumes = is_open();
     try {
         return run_once(calls, frame);
@@ -69,6 +70,16 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
         if (!retries_lock_wait(frame, error) || !fit_one_message(calls)) throw;
         return retry_while_locked({calls, frame}, resumes, error);
     }
+}
+
+// Most errors undo only their statement. No error reports the transaction's status, so a no-op asks for it.
+// The statements must limit their own lock waits.
+std::optional<Error> MysqlConnection::try_writes(std::span<const Call> calls, Frame frame) {
+    auto error = try_run({calls, frame}).error;
+    if (!error) return std::nullopt;
+    if (usable()) with_timeout([&] { command("DO 0", false); });
+    if (!is_open()) throw Error(*error);
+    return error;
 }
 
 // Retries statements for as long as they hit the lock timeout, which undoes only the blocked
@@ -147,6 +158,11 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
 }
 
 std::pair<RunResult, RunResult> MysqlConnection::run_both(const Run& first, const Run& second) {
+    if (first.frame.optional != nullptr) try {
+            return run_both({first.calls, send_optional(first.frame)}, second);
+        } catch (const Error& error) {
+            return {{{}, error}, {{}, error}};
+        }
     if (!handle_ || moves_rows(first) || moves_rows(second) || session_state_.active())
         return Connection::run_both(first, second);
     std::pair<RunResult, RunResult> both;

@@ -136,6 +136,8 @@ private:
         return with_timeout(shared_.statement_timeout, work);
     }
     [[nodiscard]] RunLayout append_run(const Run& run, bool& in_transaction, bool follows = false);
+    [[nodiscard]] std::optional<Error> try_writes(
+        std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Results retry_while_locked(const Run& blocked, bool resumes, Error error);
     void start_message(std::string_view text = {});

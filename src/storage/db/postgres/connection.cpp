@@ -106,6 +106,11 @@ PostgresConnection::PostgresConnection(PgHandle handle, PgShared& shared)
 }
 
 Results PostgresConnection::run(std::span<const Call> calls, Frame frame) {
+    if (frame.optional != nullptr) {
+        auto ran = run_with_optional({calls, frame}, nullptr).first;
+        if (ran.error) throw Error(*ran.error);
+        return std::move(ran.results);
+    }
     if (session_state_.active()) return session_state_.run_internal(calls, frame);
     return run_directly(calls, frame);
 }
@@ -130,14 +135,22 @@ Results PostgresConnection::run_directly(std::span<const Call> calls, Frame fram
             // Retry once if a prepared statement was stale. That is safe if no transaction was open
             // before, because the rollback then undoes only this run.
             const bool repeat = stale_ && !was_in_transaction && !again;
-            if (frame.commit || repeat) rollback();
+            if ((frame.commit && frame.optional == nullptr) || repeat) rollback();
             if (!repeat || !handle_) throw;
         }
     }
 }
 
 std::pair<RunResult, RunResult> PostgresConnection::run_both(const Run& first, const Run& second) {
+    if (first.frame.optional != nullptr) return run_with_optional(first, &second);
     if (session_state_.active()) return Connection::run_both(first, second);
+    auto both = run_both_directly(first, second);
+    if (both.second.error) rollback();
+    return both;
+}
+
+std::pair<RunResult, RunResult> PostgresConnection::run_both_directly(
+    const Run& first, const Run& second) {
     const Run one{first.calls, effective_frame(first, in_transaction())};
     const bool stays_open = (one.frame.begin || in_transaction()) && !one.frame.commit;
     const Run other{second.calls, effective_frame(second, stays_open)};
@@ -159,7 +172,6 @@ std::pair<RunResult, RunResult> PostgresConnection::run_both(const Run& first, c
         details.outcome_unknown = sent && sent->commits;
         both.first.error = Error(error.code(), error.text(), std::move(details));
     }
-    if (both.second.error) rollback();
     return both;
 }
 

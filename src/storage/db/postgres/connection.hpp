@@ -103,6 +103,14 @@ private:
         bool commits = false; // commits, either with COMMIT or implicitly at the pipeline's Sync
     };
 
+    [[nodiscard]] std::optional<Error> try_writes(
+        std::span<const Call> calls, Frame frame) override;
+    [[nodiscard]] std::pair<RunResult, RunResult> run_with_optional(
+        const Run& first, const Run* second);
+    [[nodiscard]] bool undo_optional_writes() noexcept;
+    [[nodiscard]] std::pair<RunResult, RunResult> run_both_directly(
+        const Run& first, const Run& second);
+
     // Runs under the session's current settings, even if a handler has changed them.
     Results run_directly(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Frame effective_frame(const Run& run, bool in_transaction) const;

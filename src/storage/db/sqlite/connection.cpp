@@ -142,6 +142,7 @@ void SqliteConnection::check_deferred_foreign_keys() const {
 }
 
 Results SqliteConnection::run(std::span<const Call> calls, Frame frame) {
+    if (frame.optional != nullptr) frame = send_optional(frame);
     check_usable();
     if (handler_access_) session_state_.suspend(calls);
     const bool implicit = calls.size() > 1 && !frame.begin && !frame.commit && !in_transaction();

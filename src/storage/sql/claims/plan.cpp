@@ -64,7 +64,9 @@ struct StatementList {
     void add(Name n, const FileLockPlan& p) {
         add_all(n, p.candidates, p.groups, p.recheck, p.count_attempts);
     }
-    void add(Name n, const SettlementPlan::ByList& p) { add_all(n, p.ack, p.lock_rows); }
+    void add(Name n, const SettlementPlan::ByList& p) {
+        add_all(n, p.ack, p.lock_rows, p.ack_or_fail, p.lock_or_fail);
+    }
 };
 
 void replace_listed_texts(

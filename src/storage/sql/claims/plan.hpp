@@ -191,6 +191,10 @@ struct SettlementPlan {
         // NULLs if all matched. For ordered batches, the last step fails unless all were acked.
         Steps ack;
         Statement lock_rows; // returns the listed rows that are not locked elsewhere
+        // With these, writes that depend on the leases need not wait for a result. They fail unless all `limit`
+        // listed tokens match, and return one row of NULLs. The first replaces the first step of `ack`.
+        Statement ack_or_fail;
+        Statement lock_or_fail;
     };
     std::variant<RowByRow, ByList> batching;
     // For ordered batches under row locks: acks the listed ids. Absent if an ack needs more than the id.

@@ -82,13 +82,7 @@ std::vector<Migration> ControlSql::migrations() const {
     auto schedule = schedule_columns(*this);
     schedule.insert(schedule.begin(), table);
     add(schedules_table, {create(schedules_table, schedule)});
-    add(run_stats_table,
-        {create(
-            run_stats_table,
-            {table, "minute_ms bigint NOT NULL", queue,
-             "kind " + pick("text", "varchar(255)", "text") + " NOT NULL", "runs bigint NOT NULL",
-             "failed bigint NOT NULL", "total_run_us bigint NOT NULL", "max_run_us bigint NOT NULL",
-             "PRIMARY KEY (table_name, minute_ms, queue, kind)"})});
+    add(schedules_table, {}); // created rowq_run_stats, which the history has replaced
     const auto key = " " + pick("text COLLATE \"C\"", "varbinary(300)", "text");
     add(promises_table,
         create_indexed(
@@ -124,7 +118,40 @@ std::vector<Migration> ControlSql::migrations() const {
                  "convert_to('check:' || job_id, 'UTF8')", "CONCAT('check:', job_id)",
                  "'check:' || job_id"),
              qualified(waits_table), on_duplicate("id, due_us, table_name", ""))});
+    add(history_table, create_history());
     return steps;
+}
+
+// No index has the successful runs by their outcome, because the primary key finds them nearly as fast.
+std::vector<std::string> ControlSql::create_history() const {
+    const auto name = pick("text COLLATE \"C\"", "varchar(255)", "text");
+    const auto text = pick("text", "mediumtext", "text");
+    return create_indexed(
+        history_table,
+        {"ended_us bigint NOT NULL",
+         "writer integer NOT NULL",
+         "attempt integer NOT NULL",
+         "table_name " + pick("text COLLATE \"C\"", "varchar(64)", "text COLLATE NOCASE") +
+             " NOT NULL",
+         "job_id " + name + " NOT NULL",
+         "outcome " + name + " NOT NULL",
+         "queue " + name + " NOT NULL",
+         "kind " + name,
+         "partition_key text",
+         "unique_key text",
+         "worker text",
+         "priority bigint",
+         "run_us bigint",
+         "wait_us bigint",
+         "truncated integer",
+         "error text",
+         "log " + text,
+         "headers " + text,
+         "payload " + pick("bytea", "mediumblob", "blob"),
+         "PRIMARY KEY (table_name, ended_us, writer)"},
+        {{"job_id", "(job_id, ended_us, writer)", ""},
+         {"kind", "(kind, ended_us, writer)", "kind IS NOT NULL"},
+         {"outcome", "(outcome, ended_us, writer)", "outcome <> 'succeeded'"}});
 }
 
 // Binary columns, because MySQL's binary collation still ignores trailing spaces.
@@ -319,7 +346,7 @@ std::string ControlSql::delete_registration_if_dropped() const {
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     std::vector<std::string> statements;
-    for (const auto table : {waits_table, promises_table})
+    for (const auto table : {waits_table, promises_table, history_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
             job_table_key(), select_if_exists(relation_)));
@@ -334,7 +361,7 @@ std::string ControlSql::grant_shared_state() const {
     std::vector<std::string> names;
     for (const auto table :
          {pauses_table, requests_table, workers_table, counters_table, unique_keys_table,
-          run_stats_table})
+          history_table})
         names.push_back(qualified(table));
     return "GRANT SELECT, INSERT, UPDATE, DELETE on " + joined(names, ", ") + " to this user";
 }

@@ -13,12 +13,12 @@ inline constexpr std::string_view registrations_table = "rowq_tables";
 inline constexpr std::string_view pauses_table = "rowq_pauses";
 inline constexpr std::string_view requests_table = "rowq_requests";
 // The actions of its cancel requests, indexed by CancelEffect. Its other rows are about pauses,
-// limits, schedules and the maintenance lease.
+// limits, schedules, the settings of the history and the maintenance lease.
 inline constexpr std::array<std::string_view, 4> cancel_actions{
     "mark_dead", "mark_done", "discard", "remove"};
 inline constexpr std::string_view workers_table = "rowq_workers";
 inline constexpr std::string_view counters_table = "rowq_counters";
-inline constexpr std::string_view run_stats_table = "rowq_run_stats";
+inline constexpr std::string_view history_table = "rowq_history";
 inline constexpr std::string_view limit_usage_table = "rowq_limit_usage";
 inline constexpr std::string_view limits_table = "rowq_limits";
 inline constexpr std::string_view promises_table = "rowq_promises";
@@ -113,6 +113,7 @@ private:
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;
     [[nodiscard]] std::vector<std::string> create_unique_keys(const std::string& table_name) const;
+    [[nodiscard]] std::vector<std::string> create_history() const;
     [[nodiscard]] std::vector<std::string> create_indexed(
         std::string_view table, std::vector<std::string> columns,
         const std::vector<IndexParts>& indexes) const;

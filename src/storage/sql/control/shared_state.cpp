@@ -22,7 +22,6 @@ public:
             fmt::arg("requests", control_.qualified(requests_table)),
             fmt::arg("workers", control_.qualified(workers_table)),
             fmt::arg("counters", control_.qualified(counters_table)),
-            fmt::arg("runs", control_.qualified(run_stats_table)),
             fmt::arg("table", control_.job_table_key()),
             fmt::arg("now", control_.epoch_milliseconds()),
             fmt::arg("greatest", control_.pick("GREATEST", "GREATEST", "max")),
@@ -129,21 +128,6 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     select_table_counters = query(counter_sums("minute_ms >= {1}"));
     prune_counters = query(
         "DELETE FROM {counters} WHERE table_name = {table} AND minute_ms < {now} - {retention}");
-
-    add_runs = query(
-        "INSERT INTO {runs} (table_name, minute_ms, queue, kind, runs, failed, total_run_us,"
-        " max_run_us) VALUES ({table}, {now} - {now} % 60000, {1}, {2}, {3}, {4}, {5}, {6})" +
-        control.on_duplicate(
-            "table_name, minute_ms, queue, kind",
-            "runs = rowq_run_stats.runs + {3}, failed = rowq_run_stats.failed + {4},"
-            " total_run_us = rowq_run_stats.total_run_us + {5},"
-            " max_run_us = {greatest}(rowq_run_stats.max_run_us, {6})"));
-    select_runs =
-        query("SELECT queue, kind, {sum}(runs), {sum}(failed), {sum}(total_run_us), max(max_run_us)"
-              " FROM {runs} WHERE table_name = {table} AND minute_ms >= {1}"
-              " GROUP BY queue, kind ORDER BY queue, kind LIMIT 5000");
-    prune_runs =
-        query("DELETE FROM {runs} WHERE table_name = {table} AND minute_ms < {now} - {retention}");
 }
 
 } // namespace rowq::detail::sql

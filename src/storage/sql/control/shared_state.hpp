@@ -34,7 +34,7 @@ struct SharedStateSql {
     db::Query delete_request;  // (request id)
 
     // A record is a row of rowq_requests whose id starts with "z", and whose action starts with
-    // "set " or "ended ". Older versions ignore such actions. Each write raises its revision.
+    // "set " or "ended ", or is "history". Older versions ignore such actions. Each write raises its revision.
     db::Query upsert_record;  // (id, action, subject)
     db::Query delete_records; // (action)
     db::Query prune_records;  // those that ended long ago, and expired leases
@@ -57,10 +57,6 @@ struct SharedStateSql {
     db::Query select_queue_counters;
     db::Query select_table_counters; // (start time) -> the same, over all queues
     db::Query prune_counters;
-
-    db::Query add_runs;    // (queue, kind, runs, failed, total and maximum time in microseconds)
-    db::Query select_runs; // (start time) -> the same
-    db::Query prune_runs;
 };
 
 } // namespace rowq::detail::sql

@@ -311,9 +311,15 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const Sql ack = t.table.keeps_done_jobs()
                         ? "UPDATE " + rows_by_id(t) + " SET " + set_finished(t, Status::done)
                         : "DELETE " + t.name + " FROM " + rows_by_id(t);
+    // A scalar subquery fails if it has a second row.
+    const auto lock_or_fail = t.statement(
+        "SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM " +
+        rows_by_id(t) + held + skip_locked + ") <> " + Parameter::limit + ")");
     SettlementPlan::ByList plan{
         .ack = {select_tokens(t, held + " FOR UPDATE"), t.statement(ack + held)},
-        .lock_rows = select_tokens(t, where_listed(t) + skip_locked)};
+        .lock_rows = select_tokens(t, where_listed(t) + skip_locked),
+        .ack_or_fail = lock_or_fail,
+        .lock_or_fail = lock_or_fail};
     if (t.table.has_ordered_batches())
         plan.ack.push_back(require_finished(t, rows_by_id(t) + where_listed(t)));
     return plan;

@@ -24,7 +24,7 @@ std::string citus_relation(std::string_view table) {
 std::string shared_tables(std::string_view table, std::string_view is_managed) {
     const std::array<std::string_view, 10> names{
         migrations_table, registrations_table, pauses_table, requests_table,  workers_table,
-        counters_table,   limit_usage_table,   limits_table, schedules_table, run_stats_table};
+        counters_table,   limit_usage_table,   limits_table, schedules_table, history_table};
     return fmt::format(
         "SELECT oid FROM pg_class WHERE relname IN ('{}') AND relnamespace = (SELECT relnamespace"
         " FROM pg_class WHERE oid = {}) AND oid {} (SELECT logicalrelid FROM pg_dist_partition)",

@@ -47,6 +47,13 @@ Sql ack_joined_with(const TableSql& t) {
                : "DELETE FROM " + t.name + " USING ";
 }
 
+// Plain SQL cannot raise an error, so the statement casts the error message to integer.
+Statement require_all_listed(const TableSql& t, const Sql& rows) {
+    return t.statement(
+        "WITH rowq_held AS (" + rows + ") SELECT CAST(CASE WHEN count(*) <> " + Parameter::limit +
+        " THEN 'rowq: a job is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held");
+}
+
 SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
     const Sql ack =
@@ -61,7 +68,15 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
                             ? t.update_of({Role::status, Role::processed_at, Role::locked_until})
                             : RowChange::removes_key;
     SettlementPlan::ByList plan{
-        {t.statement(ack, outputs(lease))}, t.select(lease, listed + t.lock_or_skip(effect))};
+        {t.statement(ack, outputs(lease))},
+        t.select(lease, listed + t.lock_or_skip(effect)),
+        require_all_listed(
+            t, ack_joined_with(t) + listed_leases(t) + " WHERE " + has_listed_lease(t) +
+                   " RETURNING 1"),
+        require_all_listed(
+            t, "SELECT 1 FROM " + t.name + " AS rowq_row JOIN " + listed_leases(t) + " ON " +
+                   has_listed_lease(t) + t.dialect.row_lock(RowChange::keeps_keys) +
+                   " OF rowq_row SKIP LOCKED")};
     if (t.table.has_ordered_batches())
         plan.ack.push_back(
             require_finished(t, t.name + ", " + listed_leases(t) + " WHERE " + has_listed_id(t)));

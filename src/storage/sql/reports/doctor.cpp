@@ -90,7 +90,7 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     begin("heartbeats");
     need(workers_table, every);
     need(counters_table, every);
-    need(run_stats_table, every);
+    need(history_table, every);
     begin("pauses and cancels");
     need(pauses_table, {"SELECT"});
     need(requests_table, {"SELECT", "DELETE"});

@@ -135,6 +135,7 @@ BulkStatements move_statements(
         update << ", " << t.equals(Role::unique_slot, redriven_slot(t, true));
     auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys);
     statements.changes_queued_jobs = true;
+    statements.move = statements.change;
     return statements;
 }
 

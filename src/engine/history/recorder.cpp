@@ -1,0 +1,230 @@
+#include "engine/history/recorder.hpp"
+
+#include "foundation/base/json_object.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "foundation/base/worker_name.hpp"
+
+#include <random>
+
+namespace rowq::detail::history {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::size_t max_backlog_records = 10'000, max_backlog_bytes = 32'000'000;
+constexpr std::size_t max_key_bytes = 4'096;
+constexpr auto history_lock_timeout = 200ms;
+
+std::size_t content_bytes(const RunRecord& run) {
+    return run.error.size() + run.log.size() + run.headers.size() +
+           (run.payload ? run.payload->size() : 0);
+}
+
+std::string row_as_json(const TableSpec& table, const Content& job) {
+    JsonMembers members;
+    const auto& names = table.row_columns();
+    for (std::size_t i = 0; i < std::min(names.size(), job.row.size()); ++i) {
+        const auto text = as_text(job.row[i]);
+        const bool is_bare = !text || std::holds_alternative<std::int64_t>(job.row[i]);
+        members.push_back({names[i], is_bare ? text.value_or("null") : quote_json(*text)});
+    }
+    return join_json_object(members);
+}
+
+void keep_contents(
+    RunRecord& run, const TableSpec& table, const Content& job, std::size_t max_bytes) {
+    const auto keep = [&](std::string_view payload) {
+        const auto is_inside_character = [&](std::size_t at) {
+            return at < payload.size() &&
+                   (static_cast<unsigned char>(payload[at]) & 0xC0U) == 0x80U;
+        };
+        std::size_t size = max_bytes;
+        while (size > 0 && max_bytes - size < 3 && is_inside_character(size)) --size;
+        run.payload = payload.substr(0, size);
+        run.payload_truncated |= payload.size() > size;
+    };
+    if (job.headers.size() <= max_bytes && is_text_id(job.headers))
+        run.headers = job.headers;
+    else
+        run.payload_truncated = true;
+    if (max_bytes == 0) return;
+    if (const auto* text = std::get_if<std::string>(&job.payload)) return keep(*text);
+    if (const auto* bytes = std::get_if<Bytes>(&job.payload)) return keep(as_chars(*bytes));
+    if (const auto other = job.row.empty() ? as_text(job.payload) : row_as_json(table, job))
+        keep(*other);
+}
+
+// Whether an error may be the fault of one record, which would then fail for ever.
+bool may_reject_a_record(const Error& error) {
+    return error.code() == ErrorCode::database && !error.retryable() && !error.connection_lost() &&
+           (error.cause() != ErrorCause::permission_denied &&
+            error.cause() != ErrorCause::lock_not_available &&
+            error.cause() != ErrorCause::timeout && error.cause() != ErrorCause::read_only);
+}
+
+} // namespace
+
+void Writes::add(const std::shared_ptr<Record>& record) {
+    if (!record) return;
+    record->was_sent = record->recorder->is_writable();
+    if (record->was_sent) records_.push_back(record);
+}
+
+std::vector<db::Call> Writes::calls() const {
+    std::map<const Recorder*, std::vector<const RunRecord*>> by_table;
+    for (const auto& record : records_) by_table[record->recorder].push_back(&record->run);
+    std::vector<db::Call> all;
+    for (const auto& [recorder, runs] : by_table)
+        std::ranges::move(
+            recorder->statements().insert(runs, recorder->writer_), std::back_inserter(all));
+    return all;
+}
+
+const db::OptionalWrites* Writes::optional() {
+    if (empty()) return nullptr;
+    optional_.calls = calls();
+    optional_.on_failure = [this](const Error& error) {
+        for (const auto& record : records_) {
+            record->was_sent = false;
+            record->recorder->write_failed(error);
+        }
+    };
+    return &optional_;
+}
+
+void write_rest_later(const Records& records) {
+    for (const auto& record : records) {
+        if (!record->was_sent) record->recorder->write_later(std::move(record->run));
+    }
+}
+
+// With Citus, each record would make its settlement a transaction on two nodes.
+Recorder::Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog)
+    : database_(database),
+      writer_(std::random_device()() % INT32_MAX),
+      worker_(printable(worker_name())),
+      settings_{is_standard_table(catalog) && !table.sharded()} {}
+
+void Recorder::configure(const sql::ControlSql& control, std::span<const HistorySettings> stored) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& one : stored) settings_.stored[one.queue] = one;
+    if (!statements_) statements_.emplace(control);
+    may_have_records_ = settings_.may_have_records();
+}
+
+Settings Recorder::settings() const {
+    const std::lock_guard lock(mutex_);
+    return statements_ ? settings_ : Settings();
+}
+
+db::Results Recorder::read(std::span<const sql::Statement> queries) const {
+    std::vector<db::Call> calls;
+    for (const auto& one : queries) calls.push_back(query::bind(one, {}));
+    return database_.read(calls, {.lock = history_lock_timeout});
+}
+
+std::shared_ptr<Record> Recorder::begin(const TableSpec& table, const Content& job) {
+    if (!may_have_records_) return nullptr;
+    std::unique_lock lock(mutex_);
+    const auto kept = settings_.of(job.queue);
+    lock.unlock();
+    if (kept.enabled != true) return nullptr;
+    auto record = std::make_shared<Record>(Record{
+        this,
+        {job.id, job.queue, job.kind, job.partition_key, job.unique_key, job.priority},
+        LogTail(static_cast<std::size_t>(kept.log_bytes.value()))});
+    auto& run = record->run;
+    run.worker = worker_;
+    for (auto* key : {&run.partition_key, &run.unique_key}) {
+        if (!*key || ((*key)->size() <= max_key_bytes && is_text_id(**key))) continue;
+        *key = printable(shortened(**key, max_key_bytes));
+        run.payload_truncated = true;
+    }
+    keep_contents(run, table, job, static_cast<std::size_t>(kept.payload_bytes.value()));
+    return record;
+}
+
+// If the clock was set back by more than a second, the records follow it.
+void Recorder::finish(Record& record, RunOutcome outcome, Timestamp now) {
+    record.run.outcome = outcome;
+    record.run.log = record.log.text();
+    const std::lock_guard lock(mutex_);
+    last_time_ = now > last_time_ || now < last_time_ - 1s ? now : last_time_ + 1us;
+    record.run.ended_at = last_time_;
+}
+
+Records Recorder::records_of(
+    db::Transaction& in, const sql::TableSql& t, lifecycle::Event event, std::span<const Id> ids,
+    const query::Inputs& inputs) {
+    const auto outcome = lifecycle::recorded_as(event);
+    if (!outcome || ids.empty() || !may_have_records_) return {};
+    auto all = settings();
+    all.stored.try_emplace("");
+    std::optional<std::int64_t> most_bytes;
+    for (const auto& one : all.stored) {
+        if (const auto kept = all.of(one.first); kept.enabled == true)
+            most_bytes = std::max(most_bytes, kept.payload_bytes);
+    }
+    if (!most_bytes) return {};
+
+    const auto select = sql::select_recorded_jobs(t, ids, *most_bytes + 1);
+    auto rows = query::run_in(in)(query::bind(select, inputs));
+    Records records;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        auto job = query::read_claimed(select, rows, i).content;
+        static_cast<void>(lifecycle::Marker::take_from(job.headers));
+        const auto record = begin(t.table, job);
+        if (!record) continue;
+        if (event == lifecycle::Event::move) record->run.error = inputs.destination;
+        finish(*records.emplace_back(record), *outcome, inputs.now);
+    }
+    return records;
+}
+
+void Recorder::write_later(RunRecord run) {
+    const std::lock_guard lock(mutex_);
+    if (backlog_.size() >= max_backlog_records || backlog_bytes_ >= max_backlog_bytes) return;
+    backlog_bytes_ += content_bytes(backlog_.emplace_back(std::move(run)));
+}
+
+// After a rejection it tries single records, and drops those that fail. The last one stays, so that the next
+// call can tell whether the table is writable again.
+void Recorder::flush() {
+    std::size_t batch_size = 200;
+    for (const auto deadline = std::chrono::steady_clock::now() + 250ms;
+         std::chrono::steady_clock::now() < deadline;) {
+        std::unique_lock lock(mutex_);
+        const std::size_t count = std::min(batch_size, backlog_.size());
+        if (count == 0) return;
+        std::vector<db::Call> calls;
+        for (std::size_t i = 0; i < count; ++i)
+            statements_->add_replacement(backlog_[i], writer_, calls);
+        lock.unlock();
+        const auto failure =
+            db::capture_error([&] {
+                return database_.write(calls, database_.lock_limits(history_lock_timeout));
+            }).error;
+        lock.lock();
+        error_ = failure;
+        is_writable_ = !failure;
+        if (failure && (!may_reject_a_record(*failure) || backlog_.size() == 1)) return;
+        if (failure && std::exchange(batch_size, 1) > 1) continue;
+        for (std::size_t i = 0; i < count; ++i, backlog_.pop_front())
+            backlog_bytes_ -= content_bytes(backlog_.front());
+        if (failure) return;
+    }
+}
+
+void Recorder::write_failed(const Error& error) {
+    const std::lock_guard lock(mutex_);
+    error_ = error;
+    is_writable_ = false;
+}
+
+std::optional<Error> Recorder::error() const {
+    const std::lock_guard lock(mutex_);
+    return error_;
+}
+
+} // namespace rowq::detail::history

@@ -97,8 +97,11 @@ public:
     ///
     /// Subscription::max_in_flight() bounds the jobs that are unsettled or prefetched. Default: 1,000
     /// with leases, and otherwise 10, because each job may hold a connection. Startup refuses
-    /// Subscription::workers() with a count, and the options of batch handlers. In a WorkerPool, each
-    /// unsettled job occupies a worker.
+    /// the options of batch handlers.
+    ///
+    /// Subscription::workers() says how many jobs the program can run at once, and starts no threads.
+    /// Each unsettled job occupies a worker, and receive() returns none while all are occupied. By
+    /// default, the receiver reports its unsettled jobs plus those that it is asked for as its workers.
     [[nodiscard]] Subscription& options() noexcept { return core_.subscription; }
 
     /// Returns up to `max` jobs as soon as there is one.

@@ -51,12 +51,15 @@ struct JobQuery {
     std::size_t limit = 20;        ///< jobs per page: 1 to 10,000
     std::string cursor = {};       ///< JobPage::next_cursor of the previous page; empty: the start
     std::size_t payload_bytes = 0; ///< how much of each payload to read; 0: none
+    /// Called between the statements of a long search, with the number of rows that did not match. If
+    /// it returns false, the page ends there. Default: the search goes on until the page is full.
+    std::function<bool(std::int64_t searched_rows)> progress = {};
 };
 
 /// One page of jobs.
 struct JobPage {
     Timestamp now = {}; ///< the database's time
-    /// May be short or empty before the end, because one call examines a bounded number of rows.
+    /// Short before the end only if JobQuery::progress has said so, or jobs have changed meanwhile.
     std::vector<JobInfo> jobs = {};
     std::string next_cursor = {}; ///< opaque and URL-safe; empty on the last page
 };

@@ -360,4 +360,11 @@ private:
     std::shared_ptr<const detail::admin::Source> source_;
 };
 
+/// Looks a finished job up in the history, and enqueues a new job like it. Thread safe.
+///
+/// @throws Error `not_found` if the history has no record of the job, `invalid_config` if the job has
+///   not finished, and otherwise as the overload that takes a RunRecord.
+ROWQ_API PushResult
+push_again(Broker& broker, const AnyTable& table, const Id& job, const AdminOptions& options = {});
+
 } // namespace rowq

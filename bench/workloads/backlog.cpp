@@ -4,7 +4,9 @@
 #include "workloads/comparison.hpp"
 #include "workloads/workloads.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/control.hpp>
 
 namespace rowq::bench {
 
@@ -23,6 +25,7 @@ struct Backlog {
     bool keep_finished = false;
     bool has_status = false;
     long long first_id = 1;
+    std::optional<bool> history = {}; // empty: there are no control tables
 };
 
 Stopwatch stopwatch_for(const WorkloadCase& run, const Backlog& backlog) {
@@ -92,6 +95,10 @@ double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestData
     auto watch = stopwatch_for(run, backlog);
     const auto errors = std::make_shared<ErrorCounter>();
     Broker broker(url_of(database), BrokerOptions().observer(errors));
+    if (backlog.history) {
+        migrate(broker, {.table = "jobs"});
+        Admin(broker, table_for(run, backlog)).set_history({.enabled = backlog.history});
+    }
     const auto handler = [&](const std::string&, const Delivery& delivery) {
         if (!watch.handle()) broker.request_stop();
         if (backlog.fail_every > 0 && delivery.attempt() == 1 &&
@@ -169,6 +176,13 @@ void few_retries(const WorkloadCase& run) {
     rates.print(run.name(), figure, "no retries", {.at_least = 0.85});
     graphile.print(run.name(), figure, "graphile-worker");
     boss.print(run.name(), figure, "pg-boss");
+}
+
+void with_history(const WorkloadCase& run) {
+    compare_backlogs(
+        run, {.max_attempts = 25, .retry_every = 100, .history = true},
+        {.max_attempts = 25, .retry_every = 100, .history = false})
+        .print(run.name(), "jobs/s", "history off", {.at_least = 0.6});
 }
 
 void retries_at_startup(const WorkloadCase& run) {

@@ -18,6 +18,7 @@ struct WorkloadCase {
 };
 
 void few_retries(const WorkloadCase& run);        // W1, backlog.cpp
+void with_history(const WorkloadCase& run);       // H1, backlog.cpp
 void retries_at_startup(const WorkloadCase& run); // W2, backlog.cpp
 void steady_failures(const WorkloadCase& run);    // W3, steady_load.cpp
 void low_max_attempts(const WorkloadCase& run);   // W4, backlog.cpp

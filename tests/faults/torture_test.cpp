@@ -3,6 +3,9 @@
 #include "support/stalls.hpp"
 #include "support/workers.hpp"
 
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -34,6 +37,32 @@ protected:
             next = Clock::now() + 1ms * random(400);
         }
         for (Victim& victim : victims_) wait_for_end_of_stop(victim);
+    }
+
+    void keep_records() {
+        auto client = broker();
+        migrate(client, {.table = "jobs"});
+        Admin(client, jobs()).set_history({.enabled = true, .max_records = 100'000'000});
+    }
+
+    // A worker can be killed between a commit and its line in the log, so the log may have fewer retries.
+    void check_records() {
+        const auto records = [&](const std::string& what, const std::string& outcomes) {
+            return session().column(
+                "SELECT " + what + " FROM rowq_history WHERE outcome IN (" + outcomes + ")");
+        };
+        for (const char* what : {"count(*)", "count(DISTINCT job_id)"})
+            EXPECT_EQ(records(what, "'succeeded', 'dropped', 'dead'").at(0), std::to_string(last_));
+        EXPECT_EQ(records("count(*)", "'dead'").at(0), std::to_string(count()));
+        const auto retries = records(
+            mysql() ? "concat(job_id, '/', attempt)" : "job_id || '/' || attempt", "'failed'");
+        const std::set distinct(retries.begin(), retries.end());
+        EXPECT_EQ(distinct.size(), retries.size());
+        for (const auto& line : history().all("settled")) {
+            if (!line.rest.starts_with("retry")) continue;
+            EXPECT_TRUE(distinct.contains(line.row + "/" + std::to_string(line.attempt)))
+                << line.row;
+        }
     }
 
     void check() {
@@ -163,9 +192,11 @@ private:
 
 ROWQ_EVERY_CASE(Torture);
 
-TEST_P(Torture, leaves_many_groups_in_order) {
+TEST_P(Torture, leaves_many_groups_in_order_and_one_record_of_each_outcome) {
+    keep_records();
     torment(20, advisory() ? "" : "all");
     check();
+    check_records();
 }
 
 // Meanwhile, transactions refer to the first jobs through a foreign key, some for longer than a

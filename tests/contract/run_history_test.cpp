@@ -1,0 +1,295 @@
+// Each run and each action of an operator leaves one record, and no job depends on that.
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/standard_table.hpp>
+
+#include <atomic>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class RunHistory : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        client.emplace(broker());
+        table = create_standard_table(*client, {.claim = strategy()});
+        admin.emplace(*client, *table);
+    }
+
+    Id push(
+        const std::string& payload, const PushOptions& how = {}, const std::string& queue = "q") {
+        return client->publisher<std::string>(*table, queue).push(payload, how);
+    }
+    void drain(auto handler, const std::string& queue = "q") {
+        auto worker = broker();
+        worker.subscribe(*table, queue, std::move(handler)).poll_interval(often).drain();
+        worker.run();
+    }
+    // Oldest first.
+    [[nodiscard]] std::string outcomes(const RunFilter& filter = {}) const {
+        std::string text;
+        for (const auto& run : admin->history({filter, 100}).runs)
+            text.insert(0, std::string(to_string(run.outcome)) + (text.empty() ? "" : " "));
+        return text;
+    }
+    [[nodiscard]] RunRecord newest() const { return admin->history().runs.at(0); }
+    [[nodiscard]] long long rows_of(const std::string& name) {
+        return session().number("SELECT count(*) FROM " + name);
+    }
+
+    // Record n is n/2 ms old, so two share each time.
+    void add_records(int records) {
+        insert_range(session(), 1, records);
+        session().run(
+            "INSERT INTO rowq_history (table_name, ended_us, writer, job_id, attempt, outcome, queue, kind, run_us, log)"
+            " SELECT 'rowq_jobs', " +
+            std::to_string(admin->info().now.time_since_epoch().count()) +
+            " - 2000000 - (id - id % 2) * 500, 1 - id % 2, id, 1,"
+            " CASE id % 100 WHEN 0 THEN 'dead' WHEN 1 THEN 'failed' ELSE 'succeeded' END, 'q', id % 3, id, payload FROM jobs");
+    }
+
+    // Runs jobs before, during and after a fault of the history, with plain handlers and with those that write.
+    void expect_jobs_to_finish(
+        const std::function<void()>& damage, const std::function<void()>& repair) {
+        std::atomic<int> runs = 0;
+        auto worker = broker();
+        worker
+            .subscribe(
+                *table, "q",
+                [&](const std::string& payload, Tx& tx) {
+                    ++runs;
+                    if (payload == "write") tx.exec("UPDATE jobs SET priority = priority + 1");
+                })
+            .poll_interval(often);
+        add({.id = 1});
+        worker.start();
+        const auto reports_problem = [&] {
+            const auto workers = admin->workers();
+            return !workers.empty() &&
+                   std::ranges::count(
+                       workers[0].problems, "history_unwritable", &WorkerProblem::code) > 0;
+        };
+        std::size_t pushed = 0;
+        const auto finishes = [&](const char* payload) {
+            push(payload);
+            return eventually_settled(Outcome::Kind::ack, ++pushed);
+        };
+        for (const char* payload : {"plain", "write"}) {
+            for (int i = 0; i < 4; ++i)
+                ASSERT_TRUE(finishes("plain")); // prepares the insert on each connection
+            damage();
+            EXPECT_TRUE(finishes(payload));
+            EXPECT_TRUE(eventually(reports_problem));
+            repair();
+            ASSERT_TRUE(eventually([&] { return !reports_problem(); }));
+        }
+        EXPECT_EQ(runs, 10);
+        EXPECT_EQ(rows_of("rowq_history WHERE outcome = 'succeeded'"), 10);
+        EXPECT_EQ(rows_of("rowq_jobs"), 0);
+        EXPECT_EQ(count("priority = 1"), 1);
+    }
+
+    std::optional<Broker> client;
+    std::optional<Table<void>> table;
+    std::optional<Admin> admin;
+};
+class RunHistoryOfLeases : public RunHistory {};
+class RunHistoryOnServers : public RunHistory {};
+
+ROWQ_EVERY_CASE(RunHistory);
+ROWQ_CASES(RunHistoryOfLeases, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(RunHistoryOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite;
+           }));
+
+TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
+    const PushOptions how{
+        .kind = "mail", .priority = 3, .headers = R"({"a": 1})", .partition_key = "acme"};
+    const Id id =
+        client->publisher<std::string>(*table, "q").push_unique("u", "to ann", {.push = how}).id;
+    int calls = 0;
+    const auto handler = [&](const std::string&, const Delivery& job) {
+        job.log("call " + std::to_string(++calls));
+        if (calls == 1) throw JobFailure("no route", retry());
+        return calls == 2 ? snooze(1ms) : ack();
+    };
+    drain(handler);
+    ASSERT_EQ(outcomes({id}), "failed snoozed succeeded");
+    EXPECT_EQ(admin->history().runs[2].error, "no route");
+    EXPECT_EQ(newest().job, id);
+    EXPECT_EQ(newest().attempt, 2);
+    EXPECT_EQ(newest().log, "call 3\n");
+    EXPECT_TRUE(newest().run_time && newest().wait_time);
+    EXPECT_EQ(outcomes({.key = "u", .host = newest().host(), .search = "call 2"}), "snoozed");
+
+    const Id again = push_again(*client, *table, newest()).id;
+    EXPECT_EQ(push_again(*client, *table, newest()).outcome, PushOutcome::duplicate);
+    drain(handler);
+    EXPECT_EQ(
+        outcomes({.job = again, .queue = "q", .kind = "mail", .key = "acme", .search = "ann"}),
+        "succeeded");
+    EXPECT_EQ(newest().priority, 3);
+    EXPECT_NE(newest().headers.find("\"a\""), std::string::npos);
+}
+
+TEST_P(RunHistory, has_the_jobs_of_a_batch_and_those_with_results) {
+    for (int i = 0; i < 7; ++i) push("x", i == 0 ? PushOptions{.keep_result = 1h} : PushOptions());
+    drain([](const std::vector<std::string>&) {});
+    EXPECT_EQ(rows_of("rowq_history"), 7);
+    const Id id = push("x", {.keep_result = 1h});
+    drain([](const std::string&) { return dead_letter(); });
+    EXPECT_EQ(outcomes({id}), "dead");
+}
+
+TEST_P(RunHistory, has_interruptions_expiries_and_the_actions_of_operators) {
+    const Id id = push("x", {.delay = 1h}, "other");
+    admin->retry_now({.ids = {id}});
+    admin->move({.ids = {id}}, "q");
+    EXPECT_EQ(newest().error, "q");
+    admin->cancel(id);
+    admin->redrive({.ids = {id}});
+    const Id late = push("x", {.expires = 100ms}, "other");
+    auto worker = broker();
+    worker.subscribe(*table, "q", [](const std::string&, const Delivery& job) {
+        static_cast<void>(eventually([&] { return job.stop_token().stop_requested(); }));
+        return retry();
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_TRUE(eventually([&] { return outcomes({late}) == "expired"; }));
+    worker.stop();
+    admin->delete_job(id);
+    EXPECT_EQ(outcomes({id}), "retried moved cancelled redriven interrupted deleted");
+    EXPECT_EQ(newest().payload, "x");
+}
+
+TEST_P(RunHistory, may_be_missing) {
+    expect_jobs_to_finish(
+        [&] { session().run("ALTER TABLE rowq_history RENAME TO elsewhere"); },
+        [&] { session().run("ALTER TABLE elsewhere RENAME TO rowq_history"); });
+}
+
+TEST_P(RunHistoryOnServers, may_be_locked) {
+    const auto other = database().connect();
+    expect_jobs_to_finish(
+        [&] { other->run(of("BEGIN; LOCK rowq_history", "", "LOCK TABLES rowq_history WRITE")); },
+        [&] { unlock_table(*other); });
+}
+
+TEST_P(RunHistoryOnServers, shares_the_round_trip_of_the_settlement) {
+    const RelayTo relay(database());
+    const auto round_trips_per_job = [&](bool enabled) {
+        admin->set_history({.enabled = enabled});
+        client->publisher<std::string>(*table, "q").push_many(std::vector<std::string>(120, "x"));
+        int runs = 0, trips = 0;
+        Broker worker(relay.url(), options());
+        const auto handler = [&](const std::string&) {
+            if (++runs == 20 || runs == 120) trips = relay.round_trips() - trips;
+            return runs % 2 == 0 ? ack() : dead_letter();
+        };
+        worker.subscribe(*table, "q", handler).max_in_flight(1).sync_settle().drain();
+        worker.run();
+        return trips / 100.0;
+    };
+    const double extra = round_trips_per_job(true) - round_trips_per_job(false);
+    EXPECT_LT(extra, mysql() && !lease() ? 1.4 : 0.4);
+    EXPECT_EQ(rows_of("rowq_history"), 120);
+}
+
+// The trigger would also show a false record that the worker corrects later.
+TEST_P(RunHistoryOfLeases, never_shows_an_outcome_that_was_not_committed) {
+    const std::string copy = "INSERT INTO written VALUES (NEW.outcome)";
+    session().run("CREATE TABLE written (outcome text)");
+    if (postgres())
+        session().run(
+            "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN " + copy +
+            "; RETURN NULL; END'");
+    session().run(
+        "CREATE TRIGGER keep AFTER INSERT ON rowq_history FOR EACH ROW " +
+        (postgres() ? "EXECUTE FUNCTION keep()"
+         : sqlite() ? "BEGIN " + copy + "; END"
+                    : copy));
+    for (const Outcome outcome : {ack(), dead_letter()}) {
+        const Id id = push("x");
+        drain([&](const std::string&) {
+            database().connect()->run("DELETE FROM rowq_jobs");
+            return outcome;
+        });
+        EXPECT_EQ(outcomes({id}), "lost");
+    }
+    EXPECT_EQ(rows_of("written WHERE outcome <> 'lost'"), 0);
+}
+
+TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
+    const auto run_in = [&](const std::string& queue) {
+        push("ab\xC3\xA4", {}, queue);
+        drain([](const std::string&, const Delivery& job) { job.log("first\nlast"); }, queue);
+        return newest();
+    };
+    admin->set_history({.payload_bytes = 3});
+    admin->set_history({.log_bytes = 8});
+    admin->set_history({.queue = "private", .payload_bytes = 0, .log_bytes = 0});
+    admin->set_history({.queue = "off", .enabled = false});
+    EXPECT_EQ(run_in("q").payload, "ab");
+    EXPECT_EQ(newest().log, "...\nlast\n");
+    EXPECT_THROW(push_again(*client, *table, newest()), Error);
+    EXPECT_EQ(run_in("private").payload, std::nullopt);
+    EXPECT_EQ(newest().log, "");
+    EXPECT_THROW(push_again(*client, *table, newest()), Error);
+    EXPECT_EQ(run_in("off").queue, "private");
+    admin->reset_history("off");
+    EXPECT_EQ(run_in("off").queue, "off");
+    EXPECT_EQ(admin->history_settings().size(), 2U);
+    EXPECT_THROW(admin->set_history({.queue = "q", .max_records = 5}), Error);
+    EXPECT_EQ(Admin(*client, jobs()).history_settings().at(0).enabled, false);
+}
+
+TEST_P(RunHistoryOfLeases, is_paged_searched_and_summed) {
+    add_records(6'000);
+    const auto read_all = [&](RunQuery query) {
+        std::vector<Id> ids;
+        do {
+            const auto page = admin->history(query);
+            for (const auto& run : page.runs) ids.push_back(run.job);
+            query.cursor = page.next_cursor;
+        } while (!query.cursor.empty());
+        EXPECT_EQ(std::ranges::adjacent_find(ids, std::greater_equal()), ids.end());
+        return ids.size();
+    };
+    EXPECT_EQ(read_all({.limit = 1'111}), 6'000U);
+    EXPECT_EQ(read_all({{.outcomes = {RunOutcome::dead, RunOutcome::failed}}, 25}), 120U);
+    EXPECT_EQ(
+        read_all(
+            {.filter = {.kind = "1"}, .limit = 5'000, .progress = [](Timestamp) { return false; }}),
+        2'000U);
+    EXPECT_EQ(outcomes({.search = "6000"}), "dead");
+
+    const auto sums = admin->run_stats({.by_kind = false}).stats;
+    ASSERT_EQ(sums.size(), 1U);
+    EXPECT_EQ(sums[0].runs, 6'000);
+    EXPECT_EQ(sums[0].failed, 120);
+    EXPECT_EQ(sums[0].max_run_time, 6ms);
+    EXPECT_GE(sums[0].mean_run_time, 3ms);
+    EXPECT_EQ(admin->run_stats({.by_kind = false, .interval = 1s}).stats.size(), 4U);
+}
+
+TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
+    add_records(6'000);
+    const auto shrinks_to = [&](const HistorySettings& bounds, int records) {
+        admin->set_history(bounds);
+        auto worker = broker();
+        worker.subscribe(*table, "q", [](const std::string&) {});
+        worker.start();
+        return eventually([&] { return rows_of("rowq_history") == records; });
+    };
+    EXPECT_TRUE(shrinks_to({.max_records = 99}, 99));
+    EXPECT_EQ(newest().job, Id(1));
+    EXPECT_TRUE(shrinks_to({.max_age = 1s}, 0));
+}
+
+}} // namespace rowq::test

@@ -23,7 +23,7 @@ protected:
 
     Id push(
         const std::string& payload, const PushOptions& how = {}, const std::string& queue = "q") {
-        return client->publisher<std::string>(*table, queue).push(payload, how);
+        return Publisher<std::string>(*client, *table, queue).push(payload, how);
     }
     void drain(auto handler, const std::string& queue = "q") {
         auto worker = broker();
@@ -63,7 +63,7 @@ protected:
                 *table, "q",
                 [&](const std::string& payload, Tx& tx) {
                     ++runs;
-                    if (payload == "write") tx.exec("UPDATE jobs SET priority = priority + 1");
+                    if (payload == "write") tx.run("UPDATE jobs SET priority = priority + 1");
                 })
             .poll_interval(often);
         add({.id = 1});
@@ -111,7 +111,7 @@ TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
     const PushOptions how{
         .kind = "mail", .priority = 3, .headers = R"({"a": 1})", .partition_key = "acme"};
     const Id id =
-        client->publisher<std::string>(*table, "q").push_unique("u", "to ann", {.push = how}).id;
+        Publisher<std::string>(*client, *table, "q").push_unique("u", "to ann", {.push = how}).id;
     int calls = 0;
     const auto handler = [&](const std::string&, const Delivery& job) {
         job.log("call " + std::to_string(++calls));
@@ -139,7 +139,7 @@ TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
 
 TEST_P(RunHistory, has_the_jobs_of_a_batch_and_those_with_results) {
     for (int i = 0; i < 7; ++i) push("x", i == 0 ? PushOptions{.keep_result = 1h} : PushOptions());
-    drain([](const std::vector<std::string>&) {});
+    drain([](std::span<const std::string>) {});
     EXPECT_EQ(rows_of("rowq_history"), 7);
     const Id id = push("x", {.keep_result = 1h});
     drain([](const std::string&) { return dead_letter(); });
@@ -185,7 +185,7 @@ TEST_P(RunHistoryOnServers, shares_the_round_trip_of_the_settlement) {
     const RelayTo relay(database());
     const auto round_trips_per_job = [&](bool enabled) {
         admin->set_history({.enabled = enabled});
-        client->publisher<std::string>(*table, "q").push_many(std::vector<std::string>(120, "x"));
+        Publisher<std::string>(*client, *table, "q").push_many(std::vector<std::string>(120, "x"));
         int runs = 0, trips = 0;
         Broker worker(relay.url(), options());
         const auto handler = [&](const std::string&) {

@@ -66,10 +66,12 @@ class System:
 class Cli(System):
     """`rowq work --post`, because a command per job would take the server's processors."""
 
-    def __init__(self, queues, program, init=()):
+    def __init__(self, queues, program, history, init=()):
         super().__init__(queues)
         self._program = program
         self.rowq("init", *init)
+        if not history:
+            self.rowq("history", "set", "--off")
         with socket.create_server(("127.0.0.1", 0), backlog=1024) as listener:
             self._port = listener.getsockname()[1]
             self.spawn(sys.executable, HERE / "http_handler.py", stdin=listener)
@@ -109,7 +111,7 @@ class Cli(System):
         def push():
             try:
                 while True:
-                    session.write(f"{self.insert_sql(1, seconds)};\n".encode())
+                    session.write(f"{self.insert_sql(jobs, seconds)};\n".encode())
                     time.sleep(-time.monotonic() % (1 / rate))
             except BrokenPipeError:
                 return

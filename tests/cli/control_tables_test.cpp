@@ -193,7 +193,7 @@ TEST_P(ControlTablePrivileges, are_optional) {
     check(as_user + "rowq init --table mine --order queue", 1, "control tables");
     for (const std::string table :
          {"tables", "migrations", "pauses", "requests", "workers", "counters", "unique_keys",
-          "limits", "limit_usage", "schedules", "run_stats", "promises", "waits", "wakeups"})
+          "limits", "limit_usage", "schedules", "history", "promises", "waits", "wakeups"})
         session().run("GRANT SELECT ON rowq_" + table + " TO " + user);
     check(as_user + "rowq migrate", 0, "already");
     session().run((postgres ? "DROP OWNED BY " + user + "; " : "") + "DROP USER " + user);

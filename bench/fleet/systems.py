@@ -71,7 +71,7 @@ class Cli(System):
         self._program = program
         self.rowq("init", *init)
         if not history:
-            self.rowq("history", "set", "--off")
+            self.rowq("history", "settings", "--disable")
         with socket.create_server(("127.0.0.1", 0), backlog=1024) as listener:
             self._port = listener.getsockname()[1]
             self.spawn(sys.executable, HERE / "http_handler.py", stdin=listener)
@@ -105,7 +105,7 @@ class Cli(System):
     def session(self):
         return self.spawn("psql", "-qX", self.database.url, stdout=subprocess.DEVNULL).stdin
 
-    def arrive(self, rate, seconds):
+    def arrive(self, rate, seconds, jobs=1):
         session = self.session()
 
         def push():

@@ -181,6 +181,23 @@ TEST_P(RunHistoryOnServers, may_be_locked) {
         [&] { unlock_table(*other); });
 }
 
+// On MySQL, this locks the gaps into which records are inserted.
+TEST_P(RunHistoryOnServers, may_be_locked_against_inserts) {
+    const auto other = database().connect();
+    const auto lock =
+        of("BEGIN; LOCK rowq_history IN SHARE MODE", "",
+           "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN; DELETE FROM rowq_history");
+    expect_jobs_to_finish([&] { other->run(lock); }, [&] { other->run("ROLLBACK"); });
+}
+
+TEST_P(RunHistoryOnServers, loses_only_the_records_that_the_database_rejects) {
+    session().run("ALTER TABLE rowq_history ADD CHECK (kind <> 'bad')");
+    for (int i = 0; i < 12; ++i) push("x", {.kind = i % 2 == 0 ? "bad" : "good"});
+    drain([](const std::string&) {});
+    EXPECT_EQ(recorder->count(Event::Kind::started), 12U);
+    EXPECT_EQ(rows_of("rowq_history"), 6);
+}
+
 TEST_P(RunHistoryOnServers, shares_the_round_trip_of_the_settlement) {
     const RelayTo relay(database());
     const auto round_trips_per_job = [&](bool enabled) {
@@ -242,6 +259,10 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     EXPECT_EQ(newest().log, "");
     EXPECT_THROW(push_again(*client, *table, newest()), Error);
     EXPECT_EQ(run_in("off").queue, "private");
+    const Id dead_letter = push("from the private queue", {}, "failed");
+    session().run("UPDATE rowq_jobs SET attempt = 2");
+    admin->delete_job(dead_letter);
+    EXPECT_EQ(newest().payload, std::nullopt);
     admin->reset_history("off");
     EXPECT_EQ(run_in("off").queue, "off");
     EXPECT_EQ(admin->history_settings().size(), 2U);

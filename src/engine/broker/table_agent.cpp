@@ -255,7 +255,7 @@ TableAgent::TableAgent(
               collect_counters();
               tables.sign_off(identity_.id, unreported_);
           });
-          recorder_.flush();
+          recorder_.flush(2s);
           write_lease(now);
           for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
           signed_off_.set_value();
@@ -467,7 +467,11 @@ void TableAgent::write_lease(Time now) {
 
 TableAgent::Time TableAgent::keep_history(Time now) {
     if (!has_control_tables()) return runtime::never;
-    recorder_.flush();
+    recorder_.flush(250ms);
+    if (recorder_.dropped() > 0)
+        warn_once(
+            "keep records",
+            "the history lacks some runs, because the database has rejected their records, or was unable to take them for too long");
     if (const auto error = recorder_.error()) {
         if (!control::is_outage(*error)) warn_once("write the history", history_problem());
         // Each attempt puts an error into the server's log. A full disk, however, calls for pruning.

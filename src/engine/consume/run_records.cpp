@@ -117,9 +117,8 @@ std::shared_ptr<history::Record> finish_record(Job& job, const Clock& clock) noe
 // If the outcome of the commit is unknown, either it has written the record or the job runs again.
 void complete_record(Job& job, const Error* failure) noexcept try {
     auto& record = *job.record;
-    if (!is_recorded(job) ||
-        (failure == nullptr ? record.was_sent : failure->outcome_unknown() || !job.ran()))
-        return;
+    if (!is_recorded(job) || (failure != nullptr && !job.ran())) return;
+    if (record.was_sent && (failure == nullptr || failure->outcome_unknown())) return;
     if (failure != nullptr && record.run.outcome != RunOutcome::interrupted) {
         constexpr std::size_t max_error_bytes = 1'000;
         const auto own_error =

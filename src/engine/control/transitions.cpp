@@ -69,16 +69,17 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
                 std::ranges::move(
                     effects_on(effects, in, view, event, jobs, inputs.now),
                     std::back_inserter(all));
-            if (recorder != nullptr)
-                std::ranges::move(
-                    recorder->records_of(in, view.t, event, jobs, inputs),
-                    std::back_inserter(records));
+            auto added = recorder != nullptr ? recorder->records_of(in, view.t, event, jobs, inputs)
+                                             : history::Records();
+            const auto expected = changed + std::ssize(jobs);
             const auto& steps = destination.empty() ? statements.change : statements.move;
             const auto calls = calls_for(jobs, steps, destination);
             const auto results = in.run(calls);
             db::check_moves(calls, results);
             for (std::size_t i = steps.size(); i <= results.size(); i += steps.size())
                 changed += results[i - 1].affected;
+            // If a trigger or a policy has ignored some rows, nothing tells which.
+            if (changed == expected) std::ranges::move(added, std::back_inserter(records));
         }
         return in.finish(claim::effect_calls(all), history::Writes(records).optional());
     };

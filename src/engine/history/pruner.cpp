@@ -26,26 +26,34 @@ bool Pruner::prune(Timestamp now) {
     return excess_.has_value();
 }
 
-// Records that commit late, and other pruners, make the sum drift. So it starts again after each excess.
 std::optional<sql::HistoryRange> Pruner::find_excess(const HistorySettings& bounds, Timestamp now) {
     const auto& sql = recorder_.statements();
-    if (uncounted_.first == Timestamp()) records_ = 0;
-    uncounted_.last = now - 1s; // newer ones may not have committed
-    const auto found =
-        recorder_.read(std::array{sql.count(uncounted_), sql.select_time({}, From::oldest)});
-    records_ += as_integer(found[0].at(0, 0)).value_or(0);
-    uncounted_.first = uncounted_.last + 1us;
-    if (found[1].rows() == 0) return std::nullopt;
-
-    sql::HistoryRange excess{
-        .first = clamped_time<std::chrono::microseconds>(found[1].at(0, 0)),
-        .last = now - bounds.max_age.value()};
+    const auto oldest = time_of(sql.select_time({}, From::oldest));
+    if (!oldest) return std::nullopt;
+    sql::HistoryRange excess{.first = *oldest, .last = now - bounds.max_age.value()};
+    if (excess.first < excess.last - 1h) { // so much is overdue that counting it might time out
+        recount_at_ = {};
+        return excess;
+    }
+    count_until(now - 1s); // newer records may not have committed
     if (const auto most = bounds.max_records.value(); records_ > most + most / 10) {
         excess.last = std::max(
             excess.last, time_of(sql.select_time({}, From::newest, most)).value_or(excess.last));
-        uncounted_.first = {};
+        recount_at_ = {};
     }
     return excess.first <= excess.last ? std::optional(excess) : std::nullopt;
+}
+
+// Records that commit late, and other pruners, make the sum drift. So it starts again now and then.
+void Pruner::count_until(Timestamp last) {
+    if (last >= recount_at_) {
+        records_ = 0;
+        first_uncounted_ = {};
+        recount_at_ = last + 1h;
+    }
+    const auto count = recorder_.statements().count({.first = first_uncounted_, .last = last});
+    records_ += as_integer(recorder_.read({&count, 1}).front().at(0, 0)).value_or(0);
+    first_uncounted_ = last + 1us;
 }
 
 std::optional<Timestamp> Pruner::time_of(const sql::Statement& select) const {

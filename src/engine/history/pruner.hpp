@@ -20,12 +20,13 @@ public:
 private:
     [[nodiscard]] std::optional<sql::HistoryRange> find_excess(
         const HistorySettings& bounds, Timestamp now);
+    void count_until(Timestamp last);
     [[nodiscard]] std::optional<Timestamp> time_of(const sql::Statement& select) const;
 
     db::Database& database_;
     const Recorder& recorder_;
-    std::int64_t records_ = 0; // about the number of those before `uncounted_`
-    sql::HistoryRange uncounted_;
+    std::int64_t records_ = 0; // about the number of those before `first_uncounted_`
+    Timestamp first_uncounted_, recount_at_;
     std::optional<sql::HistoryRange> excess_;
 };
 

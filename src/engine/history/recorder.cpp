@@ -55,12 +55,14 @@ void keep_contents(
         keep(*other);
 }
 
-// Whether an error may be the fault of one record, which would then fail for ever.
+// Whether an error may be the fault of one record, which would then fail for ever. The SQLSTATE classes 53 and 57
+// are about the server's resources and operators.
 bool may_reject_a_record(const Error& error) {
+    const auto& state = error.details().sqlstate;
     return error.code() == ErrorCode::database && !error.retryable() && !error.connection_lost() &&
-           (error.cause() != ErrorCause::permission_denied &&
-            error.cause() != ErrorCause::lock_not_available &&
-            error.cause() != ErrorCause::timeout && error.cause() != ErrorCause::read_only);
+           error.cause() != ErrorCause::permission_denied && !state.starts_with("53") &&
+           !state.starts_with("57") && error.cause() != ErrorCause::lock_not_available &&
+           error.cause() != ErrorCause::timeout;
 }
 
 } // namespace
@@ -84,13 +86,15 @@ std::vector<db::Call> Writes::calls() const {
 const db::OptionalWrites* Writes::optional() {
     if (empty()) return nullptr;
     optional_.calls = calls();
-    optional_.on_failure = [this](const Error& error) {
-        for (const auto& record : records_) {
-            record->was_sent = false;
-            record->recorder->write_failed(error);
-        }
-    };
+    optional_.on_failure = [this](const Error& error) { failed(error); };
     return &optional_;
+}
+
+void Writes::failed(const Error& error) const {
+    for (const auto& record : records_) {
+        record->was_sent = error.outcome_unknown();
+        record->recorder->write_failed(error);
+    }
 }
 
 void write_rest_later(const Records& records) {
@@ -124,7 +128,8 @@ db::Results Recorder::read(std::span<const sql::Statement> queries) const {
     return database_.read(calls, {.lock = history_lock_timeout});
 }
 
-std::shared_ptr<Record> Recorder::begin(const TableSpec& table, const Content& job) {
+std::shared_ptr<Record> Recorder::begin(
+    const TableSpec& table, const Content& job, std::int64_t max_payload_bytes) {
     if (!may_have_records_) return nullptr;
     std::unique_lock lock(mutex_);
     const auto kept = settings_.of(job.queue);
@@ -141,7 +146,9 @@ std::shared_ptr<Record> Recorder::begin(const TableSpec& table, const Content& j
         *key = printable(shortened(**key, max_key_bytes));
         run.payload_truncated = true;
     }
-    keep_contents(run, table, job, static_cast<std::size_t>(kept.payload_bytes.value()));
+    keep_contents(
+        run, table, job,
+        static_cast<std::size_t>(std::min(kept.payload_bytes.value(), max_payload_bytes)));
     return record;
 }
 
@@ -162,9 +169,12 @@ Records Recorder::records_of(
     auto all = settings();
     all.stored.try_emplace("");
     std::optional<std::int64_t> most_bytes;
+    std::int64_t least_bytes = INT64_MAX;
     for (const auto& one : all.stored) {
-        if (const auto kept = all.of(one.first); kept.enabled == true)
-            most_bytes = std::max(most_bytes, kept.payload_bytes);
+        const auto kept = all.of(one.first);
+        const auto bytes = kept.enabled == true ? kept.payload_bytes : std::nullopt;
+        most_bytes = std::max(most_bytes, bytes);
+        least_bytes = std::min(least_bytes, bytes.value_or(0));
     }
     if (!most_bytes) return {};
 
@@ -174,7 +184,8 @@ Records Recorder::records_of(
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto job = query::read_claimed(select, rows, i).content;
         static_cast<void>(lifecycle::Marker::take_from(job.headers));
-        const auto record = begin(t.table, job);
+        // A job that has failed may be a dead letter from a queue whose payloads are left out.
+        const auto record = begin(t.table, job, job.attempt == 1 ? INT64_MAX : least_bytes);
         if (!record) continue;
         if (event == lifecycle::Event::move) record->run.error = inputs.destination;
         finish(*records.emplace_back(record), *outcome, inputs.now);
@@ -184,35 +195,40 @@ Records Recorder::records_of(
 
 void Recorder::write_later(RunRecord run) {
     const std::lock_guard lock(mutex_);
-    if (backlog_.size() >= max_backlog_records || backlog_bytes_ >= max_backlog_bytes) return;
-    backlog_bytes_ += content_bytes(backlog_.emplace_back(std::move(run)));
+    if (backlog_.size() >= max_backlog_records || backlog_bytes_ >= max_backlog_bytes)
+        ++dropped_;
+    else
+        backlog_bytes_ += content_bytes(backlog_.emplace_back(std::move(run)));
 }
 
-// After a rejection it tries single records, and drops those that fail. The last one stays, so that the next
-// call can tell whether the table is writable again.
-void Recorder::flush() {
-    std::size_t batch_size = 200;
-    for (const auto deadline = std::chrono::steady_clock::now() + 250ms;
-         std::chrono::steady_clock::now() < deadline;) {
+// After a rejection it tries single records, and drops those that fail. If several fail in a row, the fault is
+// probably not theirs. The last record stays, so that the next call can tell whether the table is writable again.
+void Recorder::flush(std::chrono::milliseconds time) {
+    constexpr std::size_t max_batch_size = 200;
+    constexpr int max_rejections = 4;
+    std::size_t batch_size = max_batch_size;
+    const auto deadline = std::chrono::steady_clock::now() + time;
+    for (int rejections = 0;
+         rejections < max_rejections && std::chrono::steady_clock::now() < deadline;) {
         std::unique_lock lock(mutex_);
         const std::size_t count = std::min(batch_size, backlog_.size());
-        if (count == 0) return;
         std::vector<db::Call> calls;
         for (std::size_t i = 0; i < count; ++i)
             statements_->add_replacement(backlog_[i], writer_, calls);
         lock.unlock();
-        const auto failure =
-            db::capture_error([&] {
-                return database_.write(calls, database_.lock_limits(history_lock_timeout));
-            }).error;
+        if (count == 0) return;
+        const auto limits = database_.lock_limits(history_lock_timeout);
+        const auto ran = db::capture_error([&] { return database_.write(calls, limits); });
         lock.lock();
-        error_ = failure;
-        is_writable_ = !failure;
-        if (failure && (!may_reject_a_record(*failure) || backlog_.size() == 1)) return;
-        if (failure && std::exchange(batch_size, 1) > 1) continue;
+        error_ = ran.error;
+        is_writable_ = !error_;
+        if (error_ && (!may_reject_a_record(*error_) || backlog_.size() == 1)) return;
+        rejections = error_ ? rejections + 1 : 0;
+        batch_size = error_ ? 1 : std::min(2 * batch_size, max_batch_size);
+        if (error_ && count > 1) continue;
+        if (error_) ++dropped_;
         for (std::size_t i = 0; i < count; ++i, backlog_.pop_front())
             backlog_bytes_ -= content_bytes(backlog_.front());
-        if (failure) return;
     }
 }
 

@@ -47,6 +47,7 @@ public:
     [[nodiscard]] std::vector<db::Call> calls() const;
     // For db::Frame. Null if there are no records.
     [[nodiscard]] const db::OptionalWrites* optional();
+    void failed(const Error& error) const;
 
 private:
     Records records_;
@@ -68,7 +69,8 @@ public:
     [[nodiscard]] db::Results read(std::span<const sql::Statement> queries) const;
 
     // Copies what the history keeps of a job. Returns null if the history of its queue is off.
-    [[nodiscard]] std::shared_ptr<Record> begin(const TableSpec& table, const Content& job);
+    [[nodiscard]] std::shared_ptr<Record> begin(
+        const TableSpec& table, const Content& job, std::int64_t max_payload_bytes = INT64_MAX);
     // Gives the record its outcome, its log and a time that no other record of this object has.
     void finish(Record& record, RunOutcome outcome, Timestamp now);
     // The finished records for an event that happens to unclaimed jobs. The transaction has locked their rows,
@@ -79,8 +81,10 @@ public:
 
     // Adds a finished record to the backlog. It replaces an earlier version of itself.
     void write_later(RunRecord run);
-    // Writes the backlog, for a short time. Call it from one thread.
-    void flush();
+    // Writes the backlog, for up to about `time`. Call it from one thread.
+    void flush(std::chrono::milliseconds time);
+    // How many records were given up, because the backlog was full or the database has rejected them.
+    [[nodiscard]] std::size_t dropped() const noexcept { return dropped_; }
 
     [[nodiscard]] bool is_writable() const noexcept { return is_writable_; }
     void write_failed(const Error& error);
@@ -94,6 +98,7 @@ private:
     const std::string worker_;
     std::atomic<bool> may_have_records_ = false;
     std::atomic<bool> is_writable_ = true;
+    std::atomic<std::size_t> dropped_ = 0;
 
     mutable std::mutex mutex_;                  // guards what follows
     std::optional<sql::HistorySql> statements_; // set once, before may_have_records_

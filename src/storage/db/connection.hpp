@@ -189,14 +189,19 @@ public:
 
 protected:
     // Sends `frame.optional` by itself, and returns the frame for the rest of the run.
-    [[nodiscard]] Frame send_optional(Frame frame) try {
+    [[nodiscard]] Frame send_optional(Frame frame) {
         const auto& writes = *std::exchange(frame.optional, nullptr);
         const Frame opening{.begin = std::exchange(frame.begin, false), .limits = frame.limits};
-        if (const auto error = try_writes(writes.calls, opening)) writes.on_failure(*error);
-        return frame;
-    } catch (const Error&) {
-        if (frame.commit) rollback();
-        throw;
+        try {
+            if (const auto error = try_writes(writes.calls, opening)) writes.on_failure(*error);
+            return frame;
+        } catch (const Error& error) {
+            // They may be the cause, so the next try should leave them out.
+            if (!error.connection_lost() || error.cause() == ErrorCause::timeout)
+                writes.on_failure(error);
+            if (frame.commit) rollback();
+            throw;
+        }
     }
     // Returns an error that the transaction has survived, and throws any other.
     [[nodiscard]] virtual std::optional<Error> try_writes(

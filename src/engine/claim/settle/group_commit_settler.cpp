@@ -413,7 +413,11 @@ std::optional<std::vector<bool>> Settler::commit_with_records(
         return batch.changed(
             items[0].source->queue_.write(0, limits, batch.calls(records.calls())));
     } catch (const Error& error) {
-        if (is_unreachable(error) && error.cause() != ErrorCause::lock_not_available) throw;
+        if (error.cause() == ErrorCause::timeout)
+            records.failed(error); // the retry goes without them
+        if (error.connection_lost() || error.outcome_unknown() ||
+            error.code() == ErrorCode::connect)
+            throw;
         return std::nullopt;
     }
 }

@@ -73,9 +73,13 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
 }
 
 // Most errors undo only their statement. No error reports the transaction's status, so a no-op asks for it.
-// The statements must limit their own lock waits.
+// With an observer, a wait for a row ends after a second. The statements must limit their waits for tables.
 std::optional<Error> MysqlConnection::try_writes(std::span<const Call> calls, Frame frame) {
-    auto error = try_run({calls, frame}).error;
+    struct : LockWaitObserver {
+        void blocked() override {}
+    } unobserved;
+    frame.lock_wait = &unobserved;
+    auto error = capture_error([&] { return run_once(calls, frame); }).error;
     if (!error) return std::nullopt;
     if (usable()) with_timeout([&] { command("DO 0", false); });
     if (!is_open()) throw Error(*error);

@@ -199,7 +199,6 @@ ShellHandler shell_handler(
     command.cwd = options.handler.cwd;
     command.timeout = options.timeout;
     command.stdout_to_stderr = context.globals.json;
-    command.captures_stderr = work.table.has(Role::errors) || work.table.has(Role::last_error);
     if (context.globals.log_format == LogFormat::json) command.json_line = LogLine();
     pass_on_locations(context.globals, command);
     for (const auto& name : secret_variables(context.globals)) command.environment[name].reset();

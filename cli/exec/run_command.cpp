@@ -2,8 +2,8 @@
 #include "exec/run_command.hpp"
 
 #include "exec/kill_session.hpp"
+#include "exec/output_relay.hpp"
 #include "exec/spawn.hpp"
-#include "exec/stderr_relay.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -53,6 +53,22 @@ void read_some_output(Descriptor& pipe, const Command& command, CommandResult& e
         end.output.append(buffer.data(), static_cast<std::size_t>(size));
 }
 
+OutputRelay::Options relay_to_stderr(const Command& command, const char* stream) {
+    OutputRelay::Options options{
+        .prefix = command.line_prefix, .json_line = command.json_line, .log = command.log};
+    if (options.json_line) options.json_line->fields.emplace_back("stream", stream);
+    return options;
+}
+
+// Empty if the command can inherit standard output. What goes to a file or a pipe may be data, so it
+// gets no prefix.
+std::optional<OutputRelay::Options> relay_of_stdout(const Command& command) {
+    if (command.stdout_to_stderr) return relay_to_stderr(command, "stdout");
+    const auto prefix = isatty(STDOUT_FILENO) != 0 ? command.line_prefix : "";
+    if (prefix.empty() && !command.log) return std::nullopt;
+    return OutputRelay::Options{.to_stdout = true, .prefix = prefix, .log = command.log};
+}
+
 } // namespace
 
 void KillSwitch::kill() {
@@ -67,19 +83,18 @@ CommandResult run_command(
     const Watchdog& watchdog, const Command& command,
     const std::function<bool()>& should_terminate) {
     using Clock = std::chrono::steady_clock;
-    std::optional<StderrRelay> relay, stdout_relay;
-    if (command.captures_stderr || command.json_line) relay.emplace(command.json_line);
+    OutputRelay stderr_relay(relay_to_stderr(command, "stderr"));
+    std::optional<OutputRelay> stdout_relay;
     CommandResult end;
     Descriptor captured, output;
     if (command.max_output) {
         end.output.reserve(*command.max_output); // nothing may throw while the command runs
         output = open_output_pipe(captured);
-    } else if (command.stdout_to_stderr && command.json_line) {
-        output = stdout_relay.emplace(command.json_line, "stdout").take_input();
+    } else if (auto options = relay_of_stdout(command)) {
+        output = stdout_relay.emplace(std::move(*options)).take_input();
     }
     std::unique_lock switch_lock(command.kill_switch->mutex);
-    const auto [process, ended] =
-        spawn(watchdog, command, output, relay ? relay->take_input() : Descriptor());
+    const auto [process, ended] = spawn(watchdog, command, output, stderr_relay.take_input());
     command.kill_switch->session = process;
     switch_lock.unlock();
     output = Descriptor();
@@ -120,8 +135,13 @@ CommandResult run_command(
     if (WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) end.signal = WTERMSIG(status);
     const auto give_up = [&] { return is_overdue() || should_terminate(); };
-    if (stdout_relay) static_cast<void>(stdout_relay->finish(give_up));
-    if (relay) end.stderr_text = relay->finish(give_up);
+    // The command cannot know that its output was lost, so its job must not count as done.
+    using enum OutputRelay::Status;
+    const auto relayed = stdout_relay ? stdout_relay->finish(give_up).status : passed_on;
+    end.output_failed = relayed == failed;
+    if (relayed == abandoned && !command.stdout_to_stderr)
+        (is_overdue() ? end.timed_out : end.terminated) = true;
+    end.stderr_text = stderr_relay.finish(give_up).text;
     return end;
 }
 

@@ -11,6 +11,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace rowq::cli {
 
@@ -31,9 +32,11 @@ struct Command {
     std::map<std::string, std::optional<std::string>> environment;
     std::string cwd; // empty: that of this process
     std::optional<std::chrono::milliseconds> timeout;
-    bool stdout_to_stderr = false;    // redirects standard output to standard error
-    bool captures_stderr = false;     // fills CommandResult::stderr_text
-    std::optional<LogLine> json_line; // wraps each line that goes to standard error
+    bool stdout_to_stderr = false; // redirects standard output to standard error
+    std::string line_prefix;       // begins each line that goes to standard error or to a terminal
+    std::optional<LogLine> json_line; // instead wraps each line that goes to standard error
+    // Gets the lines of standard error, and of standard output unless that is captured. Optional.
+    std::function<void(std::string_view)> log;
     // Captures standard output until it is closed, up to this many bytes.
     std::optional<std::size_t> max_output;
     bool needs_all_output =
@@ -50,7 +53,8 @@ struct CommandResult {
     bool timed_out = false;
     bool terminated = false;
     bool output_too_long = false;
-    std::string output; // with Command::max_output
+    bool output_failed = false; // the standard output of this process cannot be written
+    std::string output;         // with Command::max_output
     std::string stderr_text;
 };
 

@@ -79,6 +79,19 @@ void set_schedule_variables(Command& command, const Delivery& delivery) {
     command.environment["ROWQ_SCHEDULED_AT"] = time;
 }
 
+// All jobs of a batch get the same log. Its lines name the first job and the number of others.
+void attribute_output(Command& command, std::span<const Delivery> jobs) {
+    constexpr std::size_t max_id_bytes = 64;
+    command.line_prefix = fmt::format(
+        "[job {}{}] ",
+        printable(on_one_line(shortened(to_string(jobs.front().id()), max_id_bytes))),
+        jobs.size() > 1 ? fmt::format(" +{}", jobs.size() - 1) : "");
+    if (std::ranges::none_of(jobs, [](const Delivery& job) { return job.log_limit() > 0; })) return;
+    command.log = [jobs](std::string_view lines) {
+        for (const auto& job : jobs) job.log(lines);
+    };
+}
+
 // Removes the whitespace between tokens. Parsing the text would round its numbers.
 std::string compact_json(std::string_view valid) {
     std::string compact;
@@ -227,6 +240,8 @@ Outcome ShellHandler::run_batch(
         lines += batch_line(payloads[i], deliveries[i], options_);
     Command command = this->command(std::move(lines), deliveries.front());
     command.environment["ROWQ_JOBS"] = std::to_string(payloads.size());
+    if (auto& line = command.json_line)
+        line->fields.emplace_back("first_id", deliveries.front().id());
     set_trace_variables(command, deliveries);
     if (std::ranges::any_of(deliveries, &Delivery::keeps_result))
         command.max_output = std::min<std::size_t>(deliveries.size(), 64) * (max_value_bytes + 1);
@@ -246,6 +261,7 @@ Command ShellHandler::command(std::string input, const Delivery& first) const {
 Outcome ShellHandler::run(
     Command command, std::span<const Delivery> deliveries, bool is_batch) const try {
     command.needs_all_output = std::ranges::any_of(deliveries, &Delivery::requires_result);
+    attribute_output(command, deliveries);
     const OutcomeFile outcome_file;
     command.environment["ROWQ_OUTCOME"] = outcome_file.path();
     const CallServer::Registration calls(calls_, command, deliveries, is_batch);
@@ -297,7 +313,8 @@ Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& fi
         return message.substr(reason.size() + 2);
     };
     if (end.timed_out) throw JobTimeout(reason, std::nullopt, details());
-    if (end.terminated || end.signal != 0) throw JobFailure(reason, std::nullopt, details());
+    if (end.terminated || end.output_failed || end.signal != 0)
+        throw JobFailure(reason, std::nullopt, details());
     auto outcome = file.read();
     if (outcome && outcome->kind() != Outcome::Kind::retry_after) return *outcome;
     if (!outcome && end.exit_code == EX_OK) return ack();
@@ -309,6 +326,8 @@ std::string ShellHandler::failure_reason(const CommandResult& end) const {
     if (end.timed_out)
         return fmt::format("timed out after {} ms", options_.command.timeout->count());
     if (end.terminated) return "the command was terminated before it finished";
+    if (end.output_failed)
+        return "the worker's standard output cannot be written (is it closed or full?)";
     if (end.signal != 0) return fmt::format("killed by signal {}", end.signal);
     if (end.exit_code == EX_OK) return "the command asked for a retry";
     return fmt::format("exit status {}", end.exit_code);

@@ -133,16 +133,11 @@ ChildProcess spawn(
     auto variables = merged_environment(command);
     const auto arguments = pointers(words);
     const auto environment = pointers(variables);
-    ChildSetup setup{
-        arguments.data(),
-        environment.data(),
-        input.get(),
-        error_output.get(),
-        command.stdout_to_stderr && !output ? STDERR_FILENO : output.get(),
-        command.cwd.empty() ? nullptr : command.cwd.c_str(),
-        watchdog.pipe(),
-        watchdog.first_private_fd(),
-        getpid()};
+    ChildSetup setup{arguments.data(), environment.data(),
+                     input.get(),      error_output.get(),
+                     output.get(),     command.cwd.empty() ? nullptr : command.cwd.c_str(),
+                     watchdog.pipe(),  watchdog.first_private_fd(),
+                     getpid()};
     alignas(std::max_align_t) std::array<std::byte, 32'768> stack; // NOLINT: written by the child
     int ended = -1;
     const SignalBlocker held; // keeps our signal handlers from running in the child before exec

@@ -158,14 +158,19 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
         throw std::runtime_error(reason);
     }
 
+    // The body may quote the payload, so it is stored, but the worker does not print it.
+    const auto reason = fmt::format("HTTP status {}", reply.status);
+    const auto excerpt = [&] {
+        return printable(
+            without_secrets(reply.body.substr(0, max_recorded_response), secrets_of(headers)));
+    };
     if (status_class == StatusClass::delivered) {
+        if (delivery.log_limit() > 0)
+            delivery.log(is_result || reply.body.empty() ? reason : reason + ": " + excerpt());
         delivery.set_result(reply.body);
         return ack();
     }
-    // The body may quote the payload, so it goes into the job's row but not into the log.
-    const auto reason = fmt::format("HTTP status {}", reply.status);
-    const auto answer = printable(
-        without_secrets(reply.body.substr(0, max_recorded_response), secrets_of(headers)));
+    const auto answer = excerpt();
     if (status_class == StatusClass::rejected) throw JobFailure(reason, dead_letter(), answer);
     const auto delay = parse_retry_after(reply.retry_after, unix_now());
     throw JobFailure(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt, answer);

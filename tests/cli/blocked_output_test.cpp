@@ -78,6 +78,10 @@ TEST_P(BlockedOutput, standard_output_of_a_command) {
     expect_stop_during_job("--grace 0s --exec 'echo >ran; yes' &>full", 1);
 }
 
+TEST_P(BlockedOutput, standard_output_of_a_command_that_has_ended) {
+    expect_stop_during_job("--grace 1h --exec 'cat; echo >ran' >full", 1);
+}
+
 TEST_P(BlockedOutput, json_events) {
     const auto worker = start("exec " + work("--json --exec true >full 2>log"));
     ASSERT_TRUE(eventually(

@@ -162,6 +162,7 @@ TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
     EXPECT_TRUE(has(errors_of("wrong"), "HTTP status 422: no such user ??xxx"))
         << errors_of("wrong");
     EXPECT_LT(errors_of("wrong").size(), 1'500U);
+    EXPECT_TRUE(has(run("rowq history 5").out, "HTTP status 200: "));
     std::set<std::string> keys;
     for (const auto& request : requests()) {
         EXPECT_EQ(request.path, "/hook");

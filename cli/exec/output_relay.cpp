@@ -1,4 +1,4 @@
-#include "exec/stderr_relay.hpp"
+#include "exec/output_relay.hpp"
 
 #include "standard_streams.hpp"
 
@@ -6,12 +6,14 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
+#include <stdexcept>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -27,34 +29,52 @@ constexpr std::size_t max_open_line = 65'536;
 
 } // namespace
 
-struct StderrRelay::State {
+struct OutputRelay::State {
     Descriptor pipe;
-    std::optional<LogLine> json_line;
-    std::mutex mutex; // guards what follows, and reads from the pipe
+    Options options;
+    std::mutex mutex; // guards what follows, `options.log`, and reads from the pipe
     std::condition_variable progressed;
+    Status status = Status::passed_on;
     std::string kept;
     std::uint64_t bytes_read = 0;
     std::uint64_t bytes_passed = 0;
     std::string open_line; // held back until its end arrives
     bool finished = false; // finish() has passed on the open line, and no later one is held back
 
-    // Returns what can be passed on now that `text` has arrived.
+    [[nodiscard]] bool marks_lines() const { return options.json_line || !options.prefix.empty(); }
+
+    // Logs the lines that `text` completes, and returns what can be passed on now.
     std::string take_ready(std::string_view text) {
         open_line += text;
-        auto size = json_line && !finished ? open_line.rfind('\n') + 1 : open_line.size();
+        auto size = finished ? open_line.size() : open_line.rfind('\n') + 1;
         if (open_line.size() - size > max_open_line) size = open_line.size();
-        auto ready = open_line.substr(0, size);
+        const auto lines = open_line.substr(0, size);
         open_line.erase(0, size);
-        return ready;
+        if (options.log && !lines.empty()) options.log(lines);
+        return marks_lines() ? lines : std::string(text);
     }
 
-    void pass_on(std::string_view text) const {
-        if (!json_line) return print_error(text);
-        auto line = *json_line;
+    [[nodiscard]] Status write(std::string_view text) const try {
+        if (options.to_stdout)
+            return print_unbuffered(text) ? Status::passed_on : Status::abandoned;
+        print_error(text);
+        return Status::passed_on;
+    } catch (const std::runtime_error&) {
+        return Status::failed;
+    }
+
+    [[nodiscard]] Status pass_on(std::string_view text) const {
+        if (!marks_lines()) return write(text);
+        std::string prefixed;
+        auto line = options.json_line.value_or(LogLine());
         for (std::size_t at = 0; at < text.size(); at += line.message.size() + 1) {
             line.message = text.substr(at, text.find('\n', at) - at);
-            print_log(LogFormat::json, line);
+            if (options.json_line)
+                print_log(LogFormat::json, line);
+            else
+                prefixed += options.prefix + line.message + '\n';
         }
+        return write(prefixed);
     }
 
     void copy_until_closed() {
@@ -68,23 +88,25 @@ struct StderrRelay::State {
             if (size < 0) continue;
             const std::string_view text(buffer.data(), static_cast<std::size_t>(size));
             bytes_read += text.size();
-            kept += text;
+            if (!options.to_stdout) kept += text;
             if (kept.size() > 3 * kept_stderr_bytes)
                 kept.replace(kept_stderr_bytes, kept.size() - 2 * kept_stderr_bytes, "...");
             const auto ready = take_ready(text);
             lock.unlock();
-            pass_on(ready);
+            const auto written = pass_on(ready);
             lock.lock();
+            status = std::max(status, written);
             bytes_passed = bytes_read;
             progressed.notify_all();
+            if (status != Status::failed) continue;
+            pipe = Descriptor();
+            return;
         }
     }
 };
 
-StderrRelay::StderrRelay(std::optional<LogLine> json_line, const char* stream)
-    : state_(std::make_shared<State>()) {
-    if (json_line) json_line->fields.emplace_back("stream", stream);
-    state_->json_line = std::move(json_line);
+OutputRelay::OutputRelay(Options options) : state_(std::make_shared<State>()) {
+    state_->options = std::move(options);
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0)
         throw std::system_error(errno, std::generic_category(), "a command cannot be started");
@@ -94,21 +116,28 @@ StderrRelay::StderrRelay(std::optional<LogLine> json_line, const char* stream)
     std::thread([state = state_] { state->copy_until_closed(); }).detach();
 }
 
-std::string StderrRelay::finish(const std::function<bool()>& give_up) {
+OutputRelay::~OutputRelay() {
+    const std::lock_guard lock(state_->mutex);
+    state_->options.log = nullptr;
+}
+
+OutputRelay::Result OutputRelay::finish(const std::function<bool()>& give_up) {
     std::unique_lock lock(state_->mutex);
     int unread = 0;
-    ioctl(state_->pipe.get(), FIONREAD, &unread);
+    if (state_->pipe) ioctl(state_->pipe.get(), FIONREAD, &unread);
     const auto total = state_->bytes_read + static_cast<std::uint64_t>(unread);
-    const auto all_passed = [&] { return state_->bytes_passed >= total; };
-    while (!state_->progressed.wait_for(lock, std::chrono::milliseconds(500), all_passed)) {
+    const auto is_over = [&] { return state_->bytes_passed >= total || !state_->pipe; };
+    while (!state_->progressed.wait_for(lock, std::chrono::milliseconds(500), is_over)) {
         if (give_up()) break;
     }
-    auto kept = state_->kept.substr(0, state_->kept.find_last_not_of(" \t\r\n") + 1);
+    Result result{
+        is_over() ? state_->status : Status::abandoned,
+        state_->kept.substr(0, state_->kept.find_last_not_of(" \t\r\n") + 1)};
     state_->finished = true;
-    const auto rest = all_passed() ? state_->take_ready("") : "";
+    const auto rest = state_->take_ready("");
     lock.unlock();
-    state_->pass_on(rest);
-    return kept;
+    if (result.status == Status::passed_on) result.status = state_->pass_on(rest);
+    return result;
 }
 
 } // namespace rowq::cli

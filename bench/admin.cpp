@@ -92,12 +92,16 @@ void fill(TestDatabase& database, const Shape& shape, long long rows) {
 
 using Call = std::function<void()>;
 
+// Measures a search up to its first report of progress.
+bool stop_searching(std::int64_t) { return false; }
+
 // The slowest of these is reported.
 std::vector<Call> first_pages(const rowq::Admin& admin, const std::optional<std::string>& queue) {
     std::vector<Call> calls;
     for (const std::string state :
          {"", "due", "scheduled", "retrying", "running", "done", "dead", "cancelled"}) {
-        const rowq::JobQuery query{{rowq::parse_job_state(state), queue}, 50, "", 200};
+        const rowq::JobQuery query{
+            {rowq::parse_job_state(state), queue}, 50, "", 200, stop_searching};
         calls.emplace_back([=] { static_cast<void>(admin.list(query)); });
     }
     return calls;
@@ -106,7 +110,7 @@ std::vector<Call> first_pages(const rowq::Admin& admin, const std::optional<std:
 std::vector<Call> later_pages(const rowq::Admin& admin) {
     std::vector<Call> calls;
     for (const auto state : {JobState::due, JobState::scheduled, JobState::done, JobState::dead}) {
-        rowq::JobQuery query{{state}, 10'000};
+        rowq::JobQuery query{{state}, 10'000, "", 0, stop_searching};
         for (int page = 0; page < 3; ++page) query.cursor = admin.list(query).next_cursor;
         query.limit = 50;
         calls.emplace_back([=] { static_cast<void>(admin.list(query)); });
@@ -148,7 +152,7 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
         rowq::detail::Access::make<rowq::Table<void>>(rowq::detail::sql::init_description(table)));
     const rowq::Id last = std::int64_t{options.rows};
     const auto list = [&](const rowq::JobFilter& filter) {
-        return Call([=] { static_cast<void>(admin.list({filter, 50})); });
+        return Call([=] { static_cast<void>(admin.list({filter, 50, "", 0, stop_searching})); });
     };
     const std::vector<std::vector<Call>> columns{
         {[&] { static_cast<void>(admin.stats()); }},

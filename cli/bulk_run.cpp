@@ -1,27 +1,15 @@
-// Shows progress on one terminal line and erases it before any other output.
 #include "bulk_run.hpp"
 
 #include "job_selection.hpp"
 #include "output.hpp"
+#include "progress_line.hpp"
 
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <unistd.h>
 
 namespace rowq::cli {
-
-namespace {
-
-struct ProgressLine {
-    bool shown = false;
-    ~ProgressLine() {
-        if (shown) print_error("\r\033[K");
-    }
-};
-
-} // namespace
 
 void BulkRun::add_options(CLI::App& command) {
     command.add_flag("--dry-run", dry_run, "Only say what would change");
@@ -32,18 +20,13 @@ void BulkRun::add_options(CLI::App& command) {
 std::int64_t BulkRun::run(
     const GlobalOptions& globals, const std::string& label,
     const std::function<std::int64_t(const BulkOptions&)>& action) const {
-    const bool show_progress = !globals.quiet && isatty(STDERR_FILENO) != 0;
     const auto text = [&](std::int64_t jobs) {
         return fmt::format("{} {}{}", jobs, dry_run ? "would be " : "", label);
     };
     std::int64_t count = 0;
     blame_arguments([&] {
-        ProgressLine line;
-        count = action({dry_run, limit, [&](std::int64_t so_far) {
-                            if (!show_progress) return;
-                            line.shown = true;
-                            print_error("\r" + text(so_far));
-                        }});
+        ProgressLine line(globals);
+        count = action({dry_run, limit, [&](std::int64_t so_far) { line.show(text(so_far)); }});
     });
     if (globals.json) {
         nlohmann::json result{{label, count}};

@@ -379,7 +379,7 @@ void check_destinations(
         failing.add(name_of(topic), problem, {});
     } else if (!topic.is_fixed()) {
         const Admin admin(broker, table);
-        JobQuery query{.limit = 100};
+        JobQuery query{.limit = 100, .progress = [](std::int64_t) { return false; }}; // a sample
         if (!options.all_queues && table.has(Role::queue)) query.filter.queue = options.queue;
         for (const auto state : {JobState::due, JobState::scheduled}) {
             query.filter.state = state;

@@ -4,6 +4,7 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+#include "progress_line.hpp"
 
 #include <rowq/text.hpp>
 
@@ -57,7 +58,15 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
     print_table(head, std::move(cells));
 }
 
-// A page may be short, so this reads pages until it has enough jobs.
+JobPage search_jobs(const GlobalOptions& globals, const Admin& admin, JobQuery query) {
+    ProgressLine line(globals);
+    query.progress = [&](std::int64_t rows) {
+        line.show("searched " + std::to_string(rows) + " jobs");
+        return true;
+    };
+    return admin.list(query);
+}
+
 void list_pages(
     const GlobalOptions& globals, const LsCommand& command, const Admin& admin, JobQuery query) {
     constexpr std::size_t max_page = 1'000;
@@ -65,7 +74,7 @@ void list_pages(
     Timestamp now;
     for (std::size_t missing = command.limit; missing > 0;) {
         query.limit = std::min(missing, max_page);
-        auto page = admin.list(query);
+        auto page = search_jobs(globals, admin, query);
         now = page.now;
         missing -= page.jobs.size();
         for (auto& job : page.jobs) {

@@ -41,7 +41,8 @@ bool queue_is_in_use(const Admin& admin, const std::string& queue) try {
         if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::queue) > 0)
             return true;
     }
-    const auto page = admin.list({.filter = {.queue = queue}, .limit = 1});
+    const auto page = admin.list(
+        {.filter = {.queue = queue}, .limit = 1, .progress = [](std::int64_t) { return false; }});
     return !page.jobs.empty() || !page.next_cursor.empty();
 } catch (const Error&) {
     return true; // the pause is in effect, so the command must not fail

@@ -411,7 +411,10 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     const auto unindexed = jobs.stats().queues.at(0);
     EXPECT_EQ(unindexed.scheduled.accuracy, Count::Accuracy::estimate);
     EXPECT_NE(unindexed.dead.accuracy, Count::Accuracy::exact);
-    const auto page = jobs.list({{.search = "absent"}});
+    JobQuery search{{.search = "absent"}};
+    EXPECT_EQ(jobs.list(search).next_cursor, "") << "a search goes on to the end";
+    search.progress = [](std::int64_t rows) { return rows < 20'000; };
+    const auto page = jobs.list(search);
     EXPECT_TRUE(page.jobs.empty() && !page.next_cursor.empty());
 
     session().run(

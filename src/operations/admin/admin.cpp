@@ -501,7 +501,9 @@ TableStats Admin::stats(const StatsOptions& options) const {
 }
 
 JobPage Admin::list(const JobQuery& query) const {
-    return admin::list_jobs(admin::JobTables(source_->open()), query);
+    JobQuery search = query;
+    if (!search.progress) search.progress = [](std::int64_t) { return true; };
+    return admin::list_jobs(admin::JobTables(source_->open()), search);
 }
 
 std::optional<JobDetails> Admin::show(const Id& id) const {

@@ -120,7 +120,7 @@ public:
 
     JobPage read() {
         PageCursor position = start();
-        while (position.step < steps_.size() && wanted() > 0 && !exhausted()) {
+        while (position.step < steps_.size() && wanted() > 0 && goes_on()) {
             const bool finished = steps_[position.step].scan ? walk(position) : look_up(position);
             if (finished) position = {position.step + 1};
         }
@@ -136,11 +136,18 @@ public:
 
 private:
     using SteadyClock = std::chrono::steady_clock;
+    // A search reports its progress after each stretch of this size or duration.
     static constexpr std::int64_t max_rows = 20'000;
     static constexpr std::chrono::milliseconds max_time{100};
     // A small table is listed completely even if the database is slow.
     static constexpr std::int64_t min_rows = 1'000;
     static constexpr int min_queries = 30;
+
+    struct Stretch {
+        SteadyClock::time_point started = SteadyClock::now();
+        std::int64_t passed_rows = 0; // read, but not a match
+        int queries = 0;
+    };
 
     struct Found {
         PageCursor position; // its key ends with the id
@@ -154,10 +161,19 @@ private:
     }
 
     // Rows that match are not counted, so that a large page can be filled.
-    [[nodiscard]] bool exhausted() const {
-        const bool slow = SteadyClock::now() - started_ > max_time;
-        return passed_rows_ >= max_rows ||
-               (slow && (passed_rows_ >= min_rows || queries_ >= min_queries));
+    [[nodiscard]] bool stretch_has_ended() const {
+        const bool slow = SteadyClock::now() - stretch_.started > max_time;
+        return stretch_.passed_rows >= max_rows ||
+               (slow && (stretch_.passed_rows >= min_rows || stretch_.queries >= min_queries));
+    }
+
+    bool goes_on() {
+        if (!stopped_ && stretch_has_ended()) {
+            searched_rows_ += stretch_.passed_rows;
+            stopped_ = !query_.progress || !query_.progress(searched_rows_);
+            stretch_ = {};
+        }
+        return !stopped_;
     }
 
     [[nodiscard]] std::string listing() const {
@@ -204,12 +220,12 @@ private:
         ScanWalker walker(
             tables_, *step.view, step.scan.value(), sql::matches_filter(*step.view, filter),
             step.state, position);
-        while (!walker.finished() && wanted() > 0 && !exhausted()) {
+        while (!walker.finished() && wanted() > 0 && goes_on()) {
             const auto before = walker.rows_read();
             auto matches = walker.next(wanted());
             keep_error_group(*step.view, matches, [](const auto& match) { return match.id; });
-            passed_rows_ += walker.rows_read() - before - std::ssize(matches);
-            ++queries_;
+            stretch_.passed_rows += walker.rows_read() - before - std::ssize(matches);
+            ++stretch_.queries;
             for (auto& [key, id, state] : matches) {
                 if (id && std::ranges::binary_search(step.ids, *id)) continue;
                 found_.push_back({{position.step, std::move(key)}, std::move(id), state});
@@ -235,7 +251,7 @@ private:
         auto jobs = read_job_infos(tables_, *step.view, some, 0);
         keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
         for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});
-        passed_rows_ += std::ssize(some.ids) - std::ssize(jobs);
+        stretch_.passed_rows += std::ssize(some.ids) - std::ssize(jobs);
         position = after(some.ids.back());
         return last == step.ids.end();
     }
@@ -263,10 +279,10 @@ private:
     const JobQuery& query_;
     const JobFilter filter_;
     const std::vector<ListStep> steps_;
-    const SteadyClock::time_point started_ = SteadyClock::now();
     std::vector<Found> found_;
-    std::int64_t passed_rows_ = 0; // read, but not a match
-    int queries_ = 0;
+    Stretch stretch_;
+    std::int64_t searched_rows_ = 0; // in earlier stretches
+    bool stopped_ = false;
 };
 
 } // namespace

@@ -19,7 +19,8 @@ bool truncate_value(std::optional<std::string>& value, std::size_t bytes);
 // Implements Admin::show().
 [[nodiscard]] std::optional<JobDetails> find_job(const JobTables& tables, const Id& id);
 
-// Implements Admin::list().
+// Implements Admin::list(). Without JobQuery::progress it does bounded work, as a diagnosis needs,
+// so that the page may be short.
 [[nodiscard]] JobPage list_jobs(const JobTables& tables, const JobQuery& query);
 
 } // namespace rowq::detail::admin

@@ -1,0 +1,35 @@
+// Shows how far a long command has come, without leaving a trace in its output.
+#pragma once
+
+#include "global_options.hpp"
+#include "standard_streams.hpp"
+
+#include <unistd.h>
+
+#include <string>
+
+namespace rowq::cli {
+
+// One line on standard error, if that is a terminal and --quiet is not given. Destroy it before
+// printing anything else, which erases it.
+class ProgressLine {
+public:
+    explicit ProgressLine(const GlobalOptions& globals)
+        : is_wanted_(!globals.quiet && isatty(STDERR_FILENO) != 0) {}
+    ~ProgressLine() {
+        if (is_shown_) print_error("\r\033[K");
+    }
+    ProgressLine(const ProgressLine&) = delete;
+    ProgressLine& operator=(const ProgressLine&) = delete;
+
+    void show(const std::string& text) {
+        is_shown_ = is_wanted_;
+        if (is_shown_) print_error("\r" + text);
+    }
+
+private:
+    bool is_wanted_;
+    bool is_shown_ = false;
+};
+
+} // namespace rowq::cli

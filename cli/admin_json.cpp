@@ -136,13 +136,54 @@ json AdminJson::of(const JobDetails& details) const {
     if (details.unique_key) object["unique_key"] = *details.unique_key;
     for (const auto& problem : details.problems) object["problems"].push_back(of(problem));
     for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);
-    object["errors"] = json_array(details.job.errors, [](const RecordedFailure& failure) {
-        json entry{
-            {"time", failure.time}, {"worker", failure.worker}, {"message", failure.message}};
-        if (failure.attempt) entry["attempt"] = *failure.attempt;
-        put_text(entry, "queue", failure.queue);
-        return entry;
-    });
+    object["errors"] =
+        json_array(details.job.errors, [](const RecordedFailure& one) { return of(one); });
+    return object;
+}
+
+json AdminJson::of(const RecordedFailure& failure) {
+    json object{{"time", failure.time}, {"worker", failure.worker}, {"message", failure.message}};
+    if (failure.attempt) object["attempt"] = *failure.attempt;
+    put_text(object, "queue", failure.queue);
+    return object;
+}
+
+json AdminJson::of(const RunRecord& run) const {
+    json object{
+        {"job", id(run.job)},
+        {"queue", run.queue},
+        {"outcome", to_string(run.outcome)},
+        {"ended_at", time_text(run.ended_at)}};
+    put_text(object, "kind", run.kind);
+    if (run.partition_key) object["partition_key"] = *run.partition_key;
+    if (run.unique_key) object["unique_key"] = *run.unique_key;
+    if (run.priority) object["priority"] = *run.priority;
+    if (run.attempt > 0) object["attempt"] = run.attempt;
+    put_text(object, "worker", run.worker);
+    if (const auto start = run.started_at()) object["started_at"] = time_text(*start);
+    if (run.run_time) object["run_seconds"] = in_seconds(*run.run_time);
+    if (run.wait_time) object["wait_seconds"] = in_seconds(*run.wait_time);
+    put_text(object, "error", run.error);
+    put_text(object, "error_summary", error_summary(run.error));
+    put_text(object, "log", run.log);
+    if (run.payload) object["payload"] = value_text(*run.payload);
+    if (run.payload_truncated) object["payload_truncated"] = true;
+    if (run.headers != "{}") put_text(object, "headers", run.headers);
+    return object;
+}
+
+json AdminJson::of(const PushResult& pushed) const {
+    return {{"id", id(pushed.id)}, {"outcome", to_string(pushed.outcome)}};
+}
+
+json AdminJson::of(const HistorySettings& settings) {
+    json object{
+        {"enabled", settings.enabled.value()},
+        {"payload_bytes", settings.payload_bytes.value()},
+        {"log_bytes", settings.log_bytes.value()},
+        {"max_age_seconds", settings.max_age.value().count()},
+        {"max_records", settings.max_records.value()}};
+    put_text(object, "queue", settings.queue);
     return object;
 }
 
@@ -300,13 +341,17 @@ json AdminJson::of(const Activity& activity) {
 }
 
 json AdminJson::of(const RunStats& stats) {
-    return {
+    json object{
         {"queue", stats.queue},
         {"kind", stats.kind},
         {"runs", stats.runs},
         {"failed", stats.failed},
         {"mean_run_seconds", in_seconds(stats.mean_run_time)},
-        {"max_run_seconds", in_seconds(stats.max_run_time)}};
+        {"max_run_seconds", in_seconds(stats.max_run_time)},
+        {"mean_wait_seconds", in_seconds(stats.mean_wait_time)},
+        {"max_wait_seconds", in_seconds(stats.max_wait_time)}};
+    if (stats.period) object["period"] = time_text(*stats.period);
+    return object;
 }
 
 json AdminJson::of(const TableInfo& table) {

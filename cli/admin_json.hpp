@@ -18,6 +18,8 @@ public:
     [[nodiscard]] nlohmann::json id(const Id& id) const;
     [[nodiscard]] nlohmann::json of(const JobInfo& job) const; // without the failure history
     [[nodiscard]] nlohmann::json of(const JobDetails& details) const;
+    [[nodiscard]] nlohmann::json of(const RunRecord& run) const;
+    [[nodiscard]] nlohmann::json of(const PushResult& pushed) const;
     [[nodiscard]] nlohmann::json of(const ErrorGroup& group) const;
     [[nodiscard]] nlohmann::json of(const WorkerInfo& worker) const;
     [[nodiscard]] nlohmann::json of(const WorkerProblem& problem) const;
@@ -31,6 +33,8 @@ public:
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);
     [[nodiscard]] static nlohmann::json of(const Activity& activity);
     [[nodiscard]] static nlohmann::json of(const RunStats& stats);
+    [[nodiscard]] static nlohmann::json of(const HistorySettings& settings);
+    [[nodiscard]] static nlohmann::json of(const RecordedFailure& failure);
     [[nodiscard]] static nlohmann::json of(const ScheduleInfo& info);
     [[nodiscard]] static nlohmann::json of(const TableInfo& table);
     [[nodiscard]] static nlohmann::json of(const DoctorReport& report);

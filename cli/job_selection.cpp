@@ -8,14 +8,9 @@
 
 namespace rowq::cli {
 
-namespace {
-
-// An empty shell variable must not select all jobs.
 std::string reject_empty_text(const std::string& text) {
     return text.empty() ? "the value is empty" : "";
 }
-
-} // namespace
 
 void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>& states) {
 

@@ -29,6 +29,7 @@ constexpr const char* about =
     "  rowq push 'hello'                        enqueue a payload\n"
     "  rowq work --exec 'cat; echo' --drain     run a command for each job\n"
     "  rowq stats                               count the jobs in each queue\n"
+    "  rowq history --logs                      see what has run, and what it has logged\n"
     "\n"
     "For another database, pass --db postgresql://user@host/db or set ROWQ_DB.";
 
@@ -87,8 +88,8 @@ void parse_literally(CLI::App& app, std::span<char*> given) {
 bool is_repeatable(const CLI::App& app) {
     return std::ranges::any_of(
         std::array{
-            "adopt", "doctor", "errors", "explain", "ls", "relay", "result", "show", "stats", "ui",
-            "work", "workers"},
+            "adopt", "doctor", "errors", "explain", "history", "ls", "relay", "result", "show",
+            "stats", "ui", "work", "workers"},
         [&](const char* name) { return app.got_subcommand(name); });
 }
 
@@ -107,9 +108,11 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
                      add_job_group, add_schedule});
     add_group("Inside a job", {add_step, add_job});
     add_group(
-        "Inspect",
-        {add_stats, add_ls, add_errors, add_show, add_explain, add_workers, add_doctor, add_ui});
-    add_group("Change jobs", {add_retry, add_move, add_redrive, add_cancel, add_delete, add_purge});
+        "Inspect", {add_stats, add_ls, add_history, add_errors, add_show, add_explain, add_workers,
+                    add_doctor, add_ui});
+    add_group(
+        "Change jobs",
+        {add_retry, add_move, add_redrive, add_push_again, add_cancel, add_delete, add_purge});
     add_group("Control queues", {add_pause, add_resume, add_limit});
     add_group("Prepare a database", {add_adopt, add_migrate, add_register, add_bench});
 }

@@ -33,6 +33,15 @@ void flush_output() {
         throw std::runtime_error("standard output cannot be written: is it closed or full?");
 }
 
+void print_field(const std::string& label, std::size_t width, std::string_view text) {
+    auto lines = fmt::format("  {:<{}}  ", on_one_line(label), width);
+    for (const char c : text) {
+        lines += c;
+        if (c == '\n') lines.append(width + 4, ' ');
+    }
+    print_line(printable(lines));
+}
+
 std::string format_table(
     const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
     for (auto& row : cells) { // control characters in names and ids could break the layout

@@ -17,6 +17,9 @@ void print_line(std::string_view line);
 void print_json(const nlohmann::json& object);
 void flush_output();
 
+// Prints a label and its text. Indents every line, so that stored text cannot pass for a field.
+void print_field(const std::string& label, std::size_t width, std::string_view text);
+
 // Prints aligned columns separated by two spaces.
 void print_table(const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells);
 

@@ -45,6 +45,8 @@ void add_resume(CLI::App& app, const GlobalOptions& globals);
 void add_limit(CLI::App& app, const GlobalOptions& globals);
 void add_job_group(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);
+void add_history(CLI::App& app, const GlobalOptions& globals);
+void add_push_again(CLI::App& app, const GlobalOptions& globals);
 void add_errors(CLI::App& app, const GlobalOptions& globals);
 void add_show(CLI::App& app, const GlobalOptions& globals);
 void add_stats(CLI::App& app, const GlobalOptions& globals);

@@ -28,7 +28,9 @@ std::string retry_obstacle(
             "rowq {}{} {}", verb, table == "rowq_jobs" ? "" : " --table " + shell_word(table),
             shell_operand(to_string(id)));
     };
-    if (!found) return "there is no job " + name;
+    if (!found)
+        return fmt::format(
+            "there is no job {}; if it has finished, use \"{}\"", name, command("push-again"));
     switch (found->job.state) {
     case JobState::due:
         return fmt::format("job {} is due already; see \"{}\"", name, command("explain"));

@@ -1,7 +1,8 @@
-// rowq show: prints one job's state, columns, failure history and workflow.
+// rowq show: prints one job's state, columns, runs and workflow.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
+#include "job_runs.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/text.hpp>
@@ -21,48 +22,59 @@ struct ShowCommand {
     JobSelection jobs;
 };
 
-// Indents every line of `text`, so that stored text cannot pass for a field of its own.
-void show_field(const std::string& label, std::size_t width, std::string_view text) {
-    auto lines = fmt::format("  {:<{}}  ", on_one_line(label), width);
-    for (const char c : text) {
-        lines += c;
-        if (c == '\n') lines.append(width + 4, ' ');
-    }
-    print_line(printable(lines));
-}
-
 void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
     const auto& row = job.job;
     std::size_t width = std::string_view(job.progress ? "progress" : "attempt").size();
     for (const auto& column : job.columns) width = std::max(width, column.first.size());
     print_line("JOB");
-    show_field("state", width, to_string(row.state));
-    if (!row.queue.empty()) show_field("queue", width, row.queue);
-    if (!row.kind.empty()) show_field("kind", width, row.kind);
-    if (row.attempt) show_field("attempt", width, std::to_string(*row.attempt));
-    if (row.due_at) show_field("due", width, format_relative_time(*row.due_at - now));
-    if (job.unique_key) show_field("unique", width, *job.unique_key);
-    if (row.worker) show_field("worker", width, *row.worker);
+    print_field("state", width, to_string(row.state));
+    if (!row.queue.empty()) print_field("queue", width, row.queue);
+    if (!row.kind.empty()) print_field("kind", width, row.kind);
+    if (row.attempt) print_field("attempt", width, std::to_string(*row.attempt));
+    if (row.due_at) print_field("due", width, format_relative_time(*row.due_at - now));
+    if (job.unique_key) print_field("unique", width, *job.unique_key);
+    if (row.worker) print_field("worker", width, *row.worker);
     if (job.progress)
-        show_field(
+        print_field(
             "progress", width,
             fmt::format("{:.0f}% {}", 100 * job.progress->fraction, job.progress->message));
     for (const auto& problem : job.problems)
-        show_field("problem", width, problem.code + ": " + problem.message);
+        print_field("problem", width, problem.code + ": " + problem.message);
 
     print_line("\nCOLUMNS");
     for (const auto& [name, value] : job.columns) {
         const bool is_history = !row.errors.empty() && name == table.column(Role::errors);
         if (name == job.wait_mark_column)
-            show_field(name, width, "(none until its wait has ended)");
+            print_field(name, width, "(none until its wait has ended)");
         else
-            show_field(name, width, is_history ? "(see below)" : value_text(value));
+            print_field(name, width, is_history ? "(see below)" : value_text(value));
     }
-    if (!row.errors.empty()) print_line("\nFAILURES");
-    for (const auto& failure : row.errors) {
+}
+
+void show_without_row(const JobRuns& past, std::string_view state) {
+    print_line("JOB");
+    print_field("state", run_label_width, fmt::format("{}; it has left the table", state));
+    if (past.runs.empty()) return;
+    const auto full =
+        std::ranges::find_if(past.runs, [](const auto& one) { return one.payload.has_value(); });
+    print_job_of_run(full != past.runs.end() ? *full : past.runs.front());
+}
+
+void show_runs(const JobRuns& past) {
+    if (!past.runs.empty()) print_line("\nRUNS (newest first)");
+    for (const auto& one : past.runs) {
+        if (&one != past.runs.data()) print_line("");
+        print_line("  " + run_summary(one));
+        print_run_output(one);
+    }
+    if (past.more)
+        print_line("\n  For earlier runs, use \"rowq history\" with the id and --limit.");
+    if (!past.failures.empty()) print_line(past.runs.empty() ? "\nFAILURES" : "\nOTHER FAILURES");
+    for (const auto& failure : past.failures) {
         const auto queue = failure.queue.empty() ? "" : ", in queue " + failure.queue;
-        show_field(
-            failure.attempt ? fmt::format("attempt {}", *failure.attempt) : "attempt", width,
+        print_field(
+            failure.attempt ? fmt::format("attempt {}", *failure.attempt) : "attempt",
+            run_label_width,
             fmt::format("{} on {}{}\n{}", failure.time, failure.worker, queue, failure.message));
     }
 }
@@ -72,7 +84,7 @@ constexpr std::size_t workflow_label_width = 9;
 void show_section(
     const char* title, const std::vector<std::pair<std::string, std::string>>& fields) {
     if (!fields.empty()) print_line(fmt::format("\n{}", title));
-    for (const auto& [label, text] : fields) show_field(label, workflow_label_width, text);
+    for (const auto& [label, text] : fields) print_field(label, workflow_label_width, text);
 }
 
 std::string node_text(const WorkflowNode& node) {
@@ -138,17 +150,23 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
     const AdminSession session(globals, {command.jobs.dead_letter});
     const auto job = session.admin.show(command.id);
     const auto workflow = session.admin.workflow(command.id);
-    if (!job && !(workflow && workflow->result))
+    const auto past = read_job_runs(session.admin, command.id, job);
+    const auto result = workflow ? workflow->result : std::nullopt;
+    if (!job && !result && past.runs.empty())
         throw std::runtime_error(fmt::format(
-            "there is no job with this id in {}{}{}", table.name(),
+            "there is no job with this id in {}{}; {}", table.name(),
             table.where().empty() ? "" : " that meets the table's where",
-            table.keeps_done_jobs() ? "" : "; the table does not keep finished jobs"));
+            past.error.empty() ? history_extent(session.admin, {}, past.oldest)
+                               : "the history of finished jobs cannot be read: " + past.error));
+    const auto final_state = result ? to_string(result->state) : past.final_state();
     if (globals.json) {
         const AdminJson convert;
         auto object = job ? convert.of(*job)
                           : nlohmann::json{
-                                {"id", convert.id(workflow->result->id)},
-                                {"state", to_string(workflow->result->state)}};
+                                {"id", convert.id(result ? result->id : past.runs.front().job)},
+                                {"state", final_state}};
+        for (const auto& one : past.runs) object["runs"].push_back(convert.of(one));
+        if (past.more) object["more_runs"] = true;
         if (workflow) object["workflow"] = convert.of(*workflow);
         print_json(object);
     } else {
@@ -156,7 +174,8 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
         if (job)
             show_as_text(*job, table, now);
         else
-            print_line("JOB\n  It has left the table.");
+            show_without_row(past, final_state);
+        show_runs(past);
         if (workflow) show_workflow(*workflow, now);
     }
     flush_output();
@@ -167,7 +186,7 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
 void add_show(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<ShowCommand>();
     auto* show =
-        app.add_subcommand("show", "Print a job's state, columns, failures, result and steps");
+        app.add_subcommand("show", "Print a job's state, columns, runs, logs, result and steps");
     show->footer("Example:\n  rowq show 17");
     show->add_option("id", command->id, "The job's id")->required();
     command->jobs.add_dead_letter(*show);

@@ -19,8 +19,9 @@ namespace rowq::cli::dashboard {
 namespace {
 
 // All of them are index.html. web/navigation.js has the same list.
-constexpr std::array<std::string_view, 9> page_paths{
-    "/", "/jobs", "/job", "/errors", "/groups", "/group", "/schedules", "/workers", "/doctor"};
+constexpr std::array<std::string_view, 11> page_paths{
+    "/",       "/jobs",  "/job",       "/history", "/kind",  "/errors",
+    "/groups", "/group", "/schedules", "/workers", "/doctor"};
 
 // Trusted Types make the browser refuse innerHTML and the like, so text cannot become markup.
 constexpr const char* content_security_policy =
@@ -127,7 +128,7 @@ http::Response Dashboard::route(const http::Request& request) {
 std::string Dashboard::read(const OpenApi::Call& call, const http::Request& request) {
     const bool refresh = request.header("cache-control") == "no-cache";
     return cache_.get(call.operation + json_text(call.arguments), refresh, [&] {
-        auto result = run_operation(call.operation, admin_.get(), call.arguments, redaction_);
+        auto result = run_operation(call.operation, admin_, call.arguments, redaction_);
         if (call.operation == "getInfo") {
             result["read_only"] = options_.access.read_only;
             result["redacts"] = redaction_.is_on();
@@ -139,7 +140,7 @@ std::string Dashboard::read(const OpenApi::Call& call, const http::Request& requ
 
 std::string Dashboard::change(const OpenApi::Call& call) {
     const auto run = [&] {
-        return json_text(run_operation(call.operation, admin_.get(), call.arguments, redaction_));
+        return json_text(run_operation(call.operation, admin_, call.arguments, redaction_));
     };
     if (call.arguments.value("dry_run", false)) return run();
     const auto finish = [&](const std::string& outcome) {

@@ -29,4 +29,11 @@ Admin LazyAdmin::get() {
     }
 }
 
+PushResult LazyAdmin::push_again(const Id& job) {
+    std::unique_lock lock(mutex_);
+    const AnyTable table = describe(globals_);
+    lock.unlock();
+    return rowq::push_again(broker_, table, job, options_);
+}
+
 } // namespace rowq::cli::dashboard

@@ -21,6 +21,8 @@ public:
 
     // Throws like describe(), until one call has succeeded.
     [[nodiscard]] Admin get();
+    // See rowq::push_again(). Also throws like get().
+    PushResult push_again(const Id& job);
 
 private:
     Broker broker_;

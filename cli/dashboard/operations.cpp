@@ -3,6 +3,7 @@
 #include "admin_json.hpp"
 #include "dashboard/api_error.hpp"
 #include "global_options.hpp"
+#include "job_runs.hpp"
 #include "limit_text.hpp"
 
 #include <rowq/text.hpp>
@@ -68,6 +69,27 @@ std::string bounded_text(std::string_view bytes) {
     return value_text(shortened(bytes, max_shown_bytes));
 }
 
+// A request must not hold a connection for long, so a search pauses. Its client goes on at the cursor.
+class SearchDeadline {
+public:
+    [[nodiscard]] bool has_passed() const { return std::chrono::steady_clock::now() >= end_; }
+
+private:
+    std::chrono::steady_clock::time_point end_ =
+        std::chrono::steady_clock::now() + std::chrono::milliseconds(300);
+};
+
+// Redaction needs whole payloads, so this comes after it.
+void cut_payloads(json& objects) {
+    for (auto& object : objects) {
+        const auto payload = object.value("payload", "");
+        if (payload.size() <= max_preview_bytes) continue;
+        const auto preview = shortened(payload, max_preview_bytes);
+        object["payload"] = preview.substr(0, preview.rfind("..."));
+        object["payload_truncated"] = true;
+    }
+}
+
 json get_info(const Admin& admin, const json&) { return to_api(admin.info()); }
 
 json list_queues(const Admin& admin, const json&) {
@@ -86,24 +108,96 @@ json get_activity(const Admin& admin, const json& arguments) {
     return {{"minutes", to_api_array(admin.activity(text_of(arguments, "queue"), period))}};
 }
 
-// Redaction needs whole payloads, so it comes before they are cut.
 json list_jobs(const Admin& admin, const json& arguments, Redaction& redaction) {
+    const SearchDeadline deadline;
+    std::int64_t searched_rows = 0;
     auto page = admin.list(
         {.filter = filter_of(arguments),
          .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
          .cursor = text_of(arguments, "cursor").value_or(""),
-         .payload_bytes = redaction.is_on() ? max_shown_bytes : max_preview_bytes});
+         .payload_bytes = redaction.is_on() ? max_shown_bytes : max_preview_bytes,
+         .progress = [&](std::int64_t rows) {
+             searched_rows = rows;
+             return !deadline.has_passed();
+         }});
     for (auto& job : page.jobs) shorten_texts(job, max_preview_bytes);
     json result{{"now", time_text(page.now)}, {"jobs", to_api_array(page.jobs)}};
     if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
+    if (searched_rows > 0) result["searched_rows"] = searched_rows;
     redaction.apply(result);
-    for (auto& job : result["jobs"]) {
-        const auto payload = job.value("payload", "");
-        if (payload.size() <= max_preview_bytes) continue;
-        const auto preview = shortened(payload, max_preview_bytes);
-        job["payload"] = preview.substr(0, preview.rfind("..."));
-        job["payload_truncated"] = true;
+    cut_payloads(result["jobs"]);
+    return result;
+}
+
+std::optional<Timestamp> time_argument(const json& arguments, const char* name) {
+    const auto text = text_of(arguments, name);
+    if (!text) return std::nullopt;
+    if (const auto time = parse_timestamp(*text)) return time;
+    throw invalid_request(std::string(name) + " must be a time such as 2026-11-30T15:04:05Z");
+}
+
+RunFilter run_filter_argument(const json& arguments) {
+    RunFilter filter{
+        .job = text_of(arguments, "job"),
+        .queue = text_of(arguments, "queue"),
+        .kind = text_of(arguments, "kind"),
+        .key = text_of(arguments, "key"),
+        .host = text_of(arguments, "host"),
+        .search = text_of(arguments, "search"),
+        .since = time_argument(arguments, "since"),
+        .until = time_argument(arguments, "until")};
+    if (const auto names = text_of(arguments, "outcome"))
+        filter.outcomes = parse_run_outcomes(*names);
+    return filter;
+}
+
+json bounded_runs(std::vector<RunRecord> runs, std::size_t max_bytes) {
+    for (auto& run : runs) {
+        run.error = shortened_error(run.error, max_bytes);
+        run.headers = shortened(run.headers, max_bytes);
+        if (run.log.size() > max_bytes) run.log.replace(0, run.log.size() - max_bytes, "...");
+        if (!run.payload || run.payload->size() <= max_shown_bytes) continue;
+        run.payload = shortened(*run.payload, max_shown_bytes);
+        run.payload_truncated = true;
     }
+    return to_api_array(runs);
+}
+
+json list_runs(const Admin& admin, const json& arguments, Redaction& redaction) {
+    const SearchDeadline deadline;
+    json result;
+    auto page = admin.history(
+        {.filter = run_filter_argument(arguments),
+         .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
+         .cursor = text_of(arguments, "cursor").value_or(""),
+         .progress = [&](Timestamp time) {
+             result["searched_to"] = time_text(time);
+             return !deadline.has_passed();
+         }});
+    result["now"] = time_text(page.now);
+    result["runs"] = bounded_runs(std::move(page.runs), max_preview_bytes);
+    if (page.oldest) result["oldest"] = time_text(*page.oldest);
+    if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
+    redaction.apply(result);
+    cut_payloads(result["runs"]);
+    return result;
+}
+
+json get_history_settings(const Admin& admin, const json&) {
+    return {{"settings", to_api_array(admin.history_settings())}};
+}
+
+json get_job_runs(const Admin& admin, const json& arguments) {
+    auto row = admin.show(id_of(arguments));
+    if (row) shorten_texts(row->job, max_shown_bytes);
+    const auto past = read_job_runs(admin, id_of(arguments), row);
+    json result{
+        {"runs", bounded_runs(past.runs, max_shown_bytes)},
+        {"more", past.more},
+        {"failures", to_api_array(past.failures)}};
+    if (!row && !past.runs.empty()) result["state"] = past.final_state();
+    if (past.oldest) result["oldest"] = time_text(*past.oldest);
+    if (!past.error.empty()) result["error"] = past.error;
     return result;
 }
 
@@ -177,8 +271,18 @@ json list_errors(const Admin& admin, const json& arguments) {
 }
 
 json get_run_stats(const Admin& admin, const json& arguments) {
-    const std::chrono::minutes period(arguments.value("minutes", 60));
-    return {{"run_stats", to_api_array(admin.run_stats(period))}};
+    RunStatsQuery query{.filter = run_filter_argument(arguments)};
+    query.filter.since = admin.info().now - std::chrono::minutes(arguments.value("minutes", 60));
+    if (arguments.contains("interval_seconds")) {
+        query.interval = std::chrono::seconds(arguments.at("interval_seconds").get<std::int64_t>());
+        query.by_queue = query.by_kind = false;
+    }
+    const auto report = admin.run_stats(query);
+    return {
+        {"now", time_text(report.now)},
+        {"since", time_text(report.since)},
+        {"truncated", report.since > query.filter.since},
+        {"run_stats", to_api_array(report.stats)}};
 }
 
 json list_workers(const Admin& admin, const json&) {
@@ -275,7 +379,7 @@ json delete_jobs(const Admin& admin, const json& arguments) {
 
 } // namespace
 
-json run_operation(std::string_view id, const Admin& admin, json arguments, Redaction& redaction) {
+json run_operation(std::string_view id, LazyAdmin& source, json arguments, Redaction& redaction) {
     using Operation = json (*)(const Admin&, const json&);
     static constexpr std::pair<std::string_view, Operation> operations[] = {
         {"getInfo", get_info},
@@ -283,6 +387,8 @@ json run_operation(std::string_view id, const Admin& admin, json arguments, Reda
         {"getActivity", get_activity},
         {"getRunStats", get_run_stats},
         {"getJob", get_job},
+        {"getJobRuns", get_job_runs},
+        {"getHistorySettings", get_history_settings},
         {"explainJob", explain_job},
         {"getWorkflow", get_workflow},
         {"listGroups", list_groups},
@@ -310,6 +416,9 @@ json run_operation(std::string_view id, const Admin& admin, json arguments, Reda
         {"resumeSchedule", resume_schedule},
         {"runSchedule", run_schedule}};
     redaction.admit(arguments);
+    const Admin admin = source.get();
+    if (id == "pushJobAgain") return to_api(source.push_again(id_of(arguments)));
+    if (id == "listRuns") return list_runs(admin, arguments, redaction);
     if (id == "listJobs") return list_jobs(admin, arguments, redaction);
     for (const auto& operation : operations) {
         if (operation.first != id) continue;

@@ -1,9 +1,8 @@
 // The operations of the JSON API. Each is a thin client of rowq::Admin.
 #pragma once
 
+#include "dashboard/lazy_admin.hpp"
 #include "dashboard/redaction.hpp"
-
-#include <rowq/admin.hpp>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -14,6 +13,6 @@ namespace rowq::cli::dashboard {
 // Runs the operation with this `operationId`, and returns its redacted result. `arguments` holds the
 // query parameters or the request body, and matches the OpenAPI document.
 [[nodiscard]] nlohmann::json run_operation(
-    std::string_view id, const Admin& admin, nlohmann::json arguments, Redaction& redaction);
+    std::string_view id, LazyAdmin& source, nlohmann::json arguments, Redaction& redaction);
 
 } // namespace rowq::cli::dashboard

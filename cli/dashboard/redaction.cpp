@@ -26,18 +26,18 @@ constexpr const char* redacted_mark = "[redacted]";
 // The response fields that hold ids, names, settings and rowq's own constants.
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "blocking_job", "check",   "checks",      "claim",      "code",  "cron",   "database",
-        "dead_letter",  "example", "fingerprint", "id",         "job",   "kind",   "kinds",
-        "last_job",     "missed",  "name",        "overlap",    "queue", "queues", "rate",
-        "relation",     "result",  "server",      "severity",   "state", "table",  "time_zone",
-        "type",         "version", "worker",      "worker_pool"};
+        "blocking_job", "check",    "checks",      "claim",   "code",       "cron",  "database",
+        "dead_letter",  "example",  "fingerprint", "id",      "job",        "kind",  "kinds",
+        "last_job",     "missed",   "name",        "outcome", "overlap",    "queue", "queues",
+        "rate",         "relation", "result",      "server",  "severity",   "state", "table",
+        "time_zone",    "type",     "version",     "worker",  "worker_pool"};
     return names.contains(name);
 }
 
 bool is_time_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "now",       "minute",   "time",     "since",        "first_seen",
-        "last_seen", "next_run", "last_run", "last_skipped", "deadline"};
+        "now",      "minute",       "time",     "since",  "first_seen", "last_seen",  "next_run",
+        "last_run", "last_skipped", "deadline", "oldest", "period",     "searched_to"};
     return name.ends_with("_at") || names.contains(name);
 }
 
@@ -231,7 +231,8 @@ Redaction::Redaction(const RedactionOptions& options)
 void Redaction::admit(json& arguments) {
     if (!is_on()) return;
     const json& filter = arguments.contains("filter") ? arguments.at("filter") : arguments;
-    if (filter.contains("search") || (filter.contains("error") && hides_errors()))
+    if (filter.contains("search") || filter.contains("key") ||
+        (filter.contains("error") && hides_errors()))
         throw invalid_request(
             "a filter by text could reveal redacted values: filter by fingerprint, kind or queue");
     if (!arguments.contains("cursor")) return;
@@ -245,7 +246,7 @@ void Redaction::admit(json& arguments) {
 
 void Redaction::apply(json& value, const std::string& name) {
     if (!is_on() || name == "accuracy") return;
-    if (name == "columns" || name == "headers") {
+    if (value.is_object() && (name == "columns" || name == "headers")) {
         value = json::object();
     } else if (name == "evidence" && hides_errors()) {
         value = json::array();

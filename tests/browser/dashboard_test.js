@@ -94,7 +94,7 @@ const scenarios = {
         await see('3 jobs on this page');
         await link('2').click();
         const section = (title) => page.locator('section', { hasText: title });
-        await section('Error history').getByText('mailbox full').waitFor();
+        await section('Runs').getByText('exit status 1: mailbox full').waitFor();
         await section('Why is this job not running?').getByRole('listitem').first().waitFor();
         await button('Redrive').click();
         await page.locator('h1 .badge', { hasText: 'due' }).waitFor();
@@ -220,6 +220,58 @@ const scenarios = {
         assert.equal(jobs('--queue', 'shop').length, 4);
     },
 
+    async 'an operator finds an email that was sent, reads its log and pushes it again'() {
+        const queue = ['--queue', 'outbox'];
+        const id = rowq(['push', ...queue, '--kind', 'email', '{"to":"grace@example.org"}']).trim();
+        writeFile('send.sh', `echo 'connecting to ${markup}'
+            [ $ROWQ_ATTEMPT = 2 ] || { echo 'connection refused' >&2; exit 1; }
+            echo '250 OK: queued as 4F2A'`);
+        rowq(['work', ...queue, '--drain', '--backoff', '10ms..10ms', '--exec', 'sh send.sh']);
+        await page.goto(`${home}jobs?search=grace@`);
+        await link('the history').click();
+        await see('2 runs on this page');
+        await audit(page, 'history');
+        await page.getByLabel('Until').fill('2020-01-01T00:00');
+        await page.getByLabel('Outcome').selectOption('succeeded');
+        await button('Search').click();
+        await heading('No run matches');
+        await see('The history goes back to');
+        await link('Any time').click();
+        await see('1 run on this page');
+        await link('email').click();
+        await see('50% of 2 runs');
+        assert.equal(await page.locator('canvas').count(), 3);
+        await audit(page, 'kind');
+        await link(id).first().click();
+        await page.locator('h1 .badge', { hasText: 'done' }).waitFor();
+        const [second, first] = await page.locator('.timeline li').allTextContents();
+        assert.match(second, /Attempt 2succeeded.*ran .*<img.*queued as 4F2A/s);
+        assert.match(first, /Attempt 1failed.*connection refused/s);
+        await audit(page, 'finished-job');
+        await button('Push again').click();
+        await button('Push new job').click();
+        await page.locator('h1 .badge', { hasText: 'due' }).waitFor();
+        assert.equal(jobs('--kind', 'email', '--search', 'grace@').length, 1);
+        page.problems = page.problems.filter((text) => !text.includes('status of 404'));
+    },
+
+    async 'a search goes on until it has a page, shows its progress and can be stopped'() {
+        // Whether the server pauses depends on its speed, so the test makes up the pauses.
+        let pauses = Infinity;
+        await page.route('**/api/jobs?*', (route) => (pauses-- > 0
+            ? route.fulfill({ json: { jobs: [], next_cursor: 'x', searched_rows: 20_000 } })
+            : route.continue({ url: `${home}api/jobs?search=grace@` })));
+        await page.goto(`${home}jobs?search=grace@`);
+        await see(/Searched [\d,]+0,000 jobs/);
+        await button('Stop').click();
+        await heading('No match so far');
+        pauses = 13;
+        await link('Next page').click();
+        await see('1 job on this page');
+        assert.equal(await button('Stop').count(), 0);
+        await page.unrouteAll();
+    },
+
     async 'redacted values appear on no page'() {
         await page.goto(`${await startDashboard(['--redact', 'email'])}errors?queue=shop`);
         const check = async (name, text) => {
@@ -231,7 +283,11 @@ const scenarios = {
         await check('redacted-jobs', '{"email":"[redacted]","plan":"pro"}');
         assert.equal(await page.getByRole('searchbox').count(), 0);
         await page.locator('a.id').click();
-        await check('redacted-job', 'Error history');
+        await check('redacted-job', 'RangeError: [redacted]');
+        await openSection('History');
+        await see('"plan":"pro"');
+        assert.doesNotMatch(await page.content(), /example\.org/);
+        assert.equal(await page.getByRole('searchbox').count(), 0);
         await openSection('Doctor');
         await check('redacted-doctor', 'redacts payload fields');
     },
@@ -347,6 +403,8 @@ const scenarios = {
         await see('The whole table is paused');
         await openSection('Errors');
         await see('This table has no dead state');
+        await openSection('History');
+        await see('It is off for this table');
         await openSection('Jobs');
         await link(id).click();
         await button('Delete').click();

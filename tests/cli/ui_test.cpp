@@ -124,6 +124,12 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(runs.at("runs"), 3);
     EXPECT_EQ(runs.at("failed"), 3);
     EXPECT_GT(runs.at("mean_run_seconds"), 0);
+    EXPECT_TRUE(get("/run-stats?interval_seconds=60").at("run_stats").at(0).contains("period"));
+    EXPECT_EQ(get("/history?search=full&outcome=failures&limit=2").at("runs").size(), 2U);
+    EXPECT_EQ(get("/history?until=2020-01-01T00:00:00Z").at("runs").size(), 0U);
+    EXPECT_EQ(get("/history/settings").at("settings").at(0).at("enabled"), true);
+    EXPECT_EQ(get("/job/runs?id=1").at("runs").at(0).at("log"), "full\n");
+    EXPECT_EQ(get("/job/runs?id=1").at("failures").size(), 0U);
 
     EXPECT_EQ(post("/pause", R"({"queue": "a/b &"})").at("changed"), true);
     EXPECT_EQ(post("/resume", "{}").at("changed"), true);
@@ -177,6 +183,8 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/group/remove", job + R"(, "name": "h"})").at("count"), 1);
     EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a#2"})").at("count"), 1);
     EXPECT_EQ(post("/job/cancel-with-children", job + "}").at("cancelled"), 1);
+    EXPECT_EQ(get("/job/runs?id=3").at("state"), "deleted");
+    EXPECT_EQ(post("/job/push-again", R"({"id": "3"})").at("outcome"), "inserted");
     EXPECT_EQ(succeeded.size(), document.at("paths").size());
 
     ui->signal(SIGTERM);
@@ -185,10 +193,10 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_NE(ended.err.find(R"(deleteJob {"id":"6"}: {"result":"deleted"})"), std::string::npos);
 }
 
-TEST_P(Ui, workers_do_without_the_table_of_run_times_until_a_migration) {
-    session().run("DROP TABLE rowq_run_stats");
+TEST_P(Ui, workers_do_without_the_history_until_a_migration) {
+    session().run("DROP TABLE rowq_history");
     const auto run_one = "rowq push --kind k x && " + work("--drain --exec true");
-    EXPECT_EQ(run(run_one).err.find("warning"), std::string::npos);
+    shell(run_one);
     EXPECT_EQ(session().number("SELECT sum(succeeded) FROM rowq_counters"), 1);
     serve();
     EXPECT_EQ(get("/run-stats", 409).at("code"), "schema");
@@ -229,6 +237,9 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
     shell("rowq push --lines --group g --header a=hunter2 <payloads");
     shell(work(
         "--drain --max-attempts 1 --exec 'rowq step hunter2 -- cat; echo KeyError: hunter2 >&2; exit 1'"));
+    shell(
+        "rowq push --unique hunter2 --partition-key hunter2 hunter2 && " +
+        work("--drain --exec cat"));
     shell("rowq schedule add s --cron @yearly --header a=hunter2 hunter2");
     const auto leaking_routes = [&] {
         get("/info");
@@ -245,7 +256,7 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
         return leaks;
     };
     serve();
-    EXPECT_GE(leaking_routes().size(), 5U);
+    EXPECT_GE(leaking_routes().size(), 7U);
     serve("--redact ssn,api_key");
     EXPECT_EQ(leaking_routes(), std::set<std::string>());
     const auto page = get("/jobs?limit=2");
@@ -259,7 +270,11 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
         get("/jobs?" + filter + "=h", 400);
         post("/jobs/delete", R"({"dry_run":true,"filter":{")" + filter + R"(":"h"}})", 400);
     }
+    EXPECT_EQ(
+        get("/history?job=1").at("runs").at(0).at("payload"), page.at("jobs").at(0).at("payload"));
     serve("--redact '*' --show-errors");
+    for (const std::string filter : {"search", "key"}) get("/history?" + filter + "=h", 400);
+    EXPECT_EQ(get("/job/runs?id=1").at("runs").at(0).at("log"), "[redacted]");
     EXPECT_EQ(get("/job?id=1").at("payload"), "[redacted]");
     EXPECT_EQ(get("/job?id=1").at("error_summary"), "KeyError: hunter2");
     EXPECT_EQ(run("rowq ui --redact user.email").status, 2);
@@ -280,8 +295,8 @@ TEST_P(UiAccess, invalid_arguments_change_nothing) {
     serve();
     for (const auto* target :
          {"/jobs?state=lost", "/jobs?limit=0", "/jobs?limit=x", "/jobs?limit=501", "/jobs?queu=a",
-          "/jobs?cursor=%21", "/jobs?queue=%ff", "/jobs?search=%00", "/job",
-          "/activity?minutes=-1"})
+          "/jobs?cursor=%21", "/jobs?queue=%ff", "/jobs?search=%00", "/job", "/activity?minutes=-1",
+          "/history?since=x", "/history?outcome=x", "/history?cursor=%21"})
         EXPECT_EQ(get(target, 400).at("code"), "invalid_request");
     for (const auto* body :
          {"", "{", "[]", "{}", R"({"filter": {}})", R"({"filter": {"ids": []}})",

@@ -1,5 +1,5 @@
 // The buttons that change something. In read-only mode they are left out.
-import { post } from './api.js';
+import { post, url } from './api.js';
 import { button, facts, queueName } from './components.js';
 import { confirm, toast } from './dialogs.js';
 import { h } from './dom.js';
@@ -131,6 +131,21 @@ export function cancelGroupButton(info, { name, pending, complete }) {
     };
     return !complete &&
         actionButton(info, 'Cancel', action, { name: `Cancel group ${name}`, kind: 'danger' });
+}
+
+export function pushAgainButton(info, id) {
+    const action = async () => {
+        const content = [
+            facts([['id', h('span.mono', id)]]),
+            h('p', 'A new job with the same payload does the work once more.'),
+        ];
+        if (!(await confirm('Push this job again?', content, 'Push new job', 'primary'))) return;
+        const pushed = await post('job/push-again', { id });
+        if (pushed.outcome !== 'duplicate') toast(`Pushed job ${pushed.id}.`);
+        else toast(`Nothing was pushed, because job ${pushed.id} has the unique key.`, 'warning');
+        navigate(url('job', { id: pushed.id }));
+    };
+    return actionButton(info, 'Push again', action);
 }
 
 const operations = {

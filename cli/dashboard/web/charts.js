@@ -1,6 +1,6 @@
-// Charts of the workers' activity, drawn by Chart.js.
+// Charts of the workers' activity and of the history, drawn by Chart.js.
 import { h } from './dom.js';
-import { duration, number, parseTime } from './format.js';
+import { duration, elapsed, number, parseTime, plural } from './format.js';
 
 const maxPoints = 72;
 
@@ -38,7 +38,7 @@ class ChartElement extends HTMLElement {
     }
 
     #draw() {
-        const { type, summary, labels, series, format, isWhole } = this.#data;
+        const { type, summary, labels, series, format, isWhole, suggestedMax } = this.#data;
         const style = getComputedStyle(this);
         const color = (name) => style.getPropertyValue(`--${name}`).trim();
         const ticks = { color: color('muted'), font: { family: style.fontFamily, size: 11 } };
@@ -81,6 +81,7 @@ class ChartElement extends HTMLElement {
                 y: {
                     stacked,
                     beginAtZero: true,
+                    suggestedMax,
                     grid: { color: color('border'), drawBorder: false, tickLength: 0 },
                     ticks: {
                         ...ticks,
@@ -159,5 +160,42 @@ export function activityCharts(minutes, info) {
                 { label: 'Mean', tone: 'accent', values: buckets.map(meanWait) },
                 { label: 'Max', tone: 'neutral', values: buckets.map(maxWait) },
             ],
+        }));
+}
+
+/** Returns the wait, run time and failure charts for api/run-stats with this `interval_seconds`. */
+export function runCharts({ run_stats: stats, since, now }, seconds) {
+    const step = 1000 * seconds;
+    const byStart = new Map(stats.map((one) => [parseTime(one.period), one]));
+    const starts = [];
+    for (let at = parseTime(since) - (parseTime(since) % step); at <= parseTime(now); at += step) {
+        starts.push(at);
+    }
+    const style = { hour: '2-digit', minute: '2-digit', ...(seconds > 3600 && { weekday: 'short' }) };
+    const labels = starts.map((at) => new Date(at).toLocaleString('en-GB', style));
+    const line = (label, tone, valueOf) => ({
+        label,
+        tone,
+        values: starts.map((at) => (byStart.has(at) ? valueOf(byStart.get(at)) : null)),
+    });
+    const runs = sum(stats, 'runs');
+    const timeChart = (title, name) => {
+        const [meanOf, maxOf] = ['mean', 'max'].map((of) => (one) => one[`${of}_${name}_seconds`]);
+        const mean = stats.reduce((total, one) => total + meanOf(one) * one.runs, 0) / runs;
+        const headline = `${elapsed(mean)} mean, ${elapsed(Math.max(...stats.map(maxOf)))} max`;
+        const series = [line('Mean', 'accent', meanOf), line('Max', 'neutral', maxOf)];
+        return chartCard(title, headline,
+            { type: 'line', labels, format: duration, suggestedMax: 0.004, series });
+    };
+    const share = (value) => `${number(value)}%`;
+    const rate = share((100 * sum(stats, 'failed')) / runs);
+    return h('div.charts.leading', { 'data-key': 'charts' },
+        timeChart('Waiting time', 'wait'),
+        timeChart('Run time', 'run'),
+        chartCard('Failure rate', `${rate} of ${plural(runs, 'run')}`, {
+            type: 'line',
+            labels,
+            format: share,
+            series: [line('Failed', 'bad', (one) => (100 * one.failed) / one.runs)],
         }));
 }

@@ -112,3 +112,7 @@ export const queueSelect = (info, queues, selected, onchoose) =>
         (name) => queueName(name, info));
 
 export const kindLink = (kind) => h('a.name', { href: url('jobs', { kind }) }, kind);
+
+/** Leads to the charts of a kind, or of the jobs without one. */
+export const kindChartsLink = (kind, queue = null) =>
+    h('a.name', { href: url('kind', { kind, queue }) }, kind || '(no kind)');

@@ -27,6 +27,12 @@ export function duration(seconds) {
     return `${number(value < 10 ? value : Math.round(value))} ${unit}`;
 }
 
+/** Like duration(), for a time that was measured and so cannot be zero. */
+export const elapsed = (seconds) => (seconds < 0.001 ? '< 1 ms' : duration(seconds));
+
+/** Returns "2026-11-30 16:04:05" in the browser's time zone. */
+export const localTime = (text) => new Date(parseTime(text)).toLocaleString('sv-SE');
+
 export function relativeTime(text) {
     const seconds = Math.trunc(secondsSince(text));
     if (Number.isNaN(seconds)) return text;

@@ -1,9 +1,9 @@
 // Shows the page that the URL names, and keeps it up to date.
 //
 // A page is a module with load(context), which fetches its data, and render(data, context), which
-// returns its content. The context has `query` (URLSearchParams), `info` (from api/info) and
-// get(path, parameters). A page that exports `isLive = false` is not polled, and one that exports
-// `needsInfo = false` is shown even if the table cannot be described.
+// returns its content. The context has `query` (URLSearchParams), `info` (from api/info),
+// get(path, parameters), isCurrent() and stopPolling(). A page that exports `isLive = false` is not
+// polled, and one that exports `needsInfo = false` is shown even if the table cannot be described.
 import * as api from './api.js';
 import { badge, notice } from './components.js';
 import { h, patchChildren } from './dom.js';
@@ -14,14 +14,18 @@ import * as doctor from './pages/doctor.js';
 import * as errors from './pages/errors.js';
 import * as group from './pages/group.js';
 import * as groups from './pages/groups.js';
+import * as history from './pages/history.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
+import * as kind from './pages/kind.js';
 import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
+import { showProgress } from './search.js';
 import { centreGraph } from './workflow.js';
 
-const pages = { '': queues, jobs, job, groups, group, errors, schedules, workers, doctor };
+const pages =
+    { '': queues, jobs, job, history, kind, groups, group, errors, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 
@@ -93,6 +97,7 @@ async function update({ isPoll = false } = {}) {
     let failed = false;
     let repeats = page.isLive !== false;
     clearTimeout(pollTimer);
+    showProgress();
     main.classList.toggle('loading', !isPoll);
     if (!isPoll) infoExpires = 0;
     try {
@@ -102,6 +107,8 @@ async function update({ isPoll = false } = {}) {
             info,
             query: new URLSearchParams(location.search),
             get: (path, parameters) => api.get(path, parameters, !isPoll),
+            isCurrent: () => thisUpdate === latestUpdate,
+            stopPolling: () => { repeats = false; },
         };
         const data = await page.load(context);
         if (thisUpdate !== latestUpdate) return;
@@ -119,6 +126,7 @@ async function update({ isPoll = false } = {}) {
         showOutage(error, repeats);
     }
     main.classList.remove('loading');
+    showProgress();
     showStatus(failed);
     if (repeats) pollTimer = setTimeout(poll, pollInterval);
 }
@@ -136,7 +144,8 @@ function showStatus(failed) {
 }
 
 function openPage() {
-    const section = { '': './', job: 'jobs', group: 'groups' }[currentPage()] ?? currentPage();
+    const sections = { '': './', job: 'jobs', group: 'groups', kind: 'history' };
+    const section = sections[currentPage()] ?? currentPage();
     for (const link of document.querySelectorAll('.top-bar nav a')) {
         link.setAttribute('aria-current', link.getAttribute('href') === section && 'page');
     }

@@ -1,7 +1,7 @@
 // Keeps the whole state of a page in its URL, so that every view can be linked to.
 
-const pageNames =
-    ['', 'jobs', 'job', 'groups', 'group', 'errors', 'schedules', 'workers', 'doctor'];
+const pageNames = ['', 'jobs', 'job', 'history', 'kind', 'groups', 'group', 'errors', 'schedules',
+    'workers', 'doctor'];
 const folderOf = (path) => path.slice(0, path.lastIndexOf('/') + 1);
 const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
 

@@ -1,6 +1,7 @@
-// One job: why it is not running, its workflow, its payload, its failures and its row.
+// One job: why it is not running, its workflow, its payload, its runs and its row.
 import {
-    cancelWithChildrenButton, jobButtons, redriveFromStepButton, removeFromGroupButton,
+    cancelWithChildrenButton, jobButtons, pushAgainButton, redriveFromStepButton,
+    removeFromGroupButton,
 } from '../actions.js';
 import { nullIf } from '../api.js';
 import {
@@ -9,6 +10,7 @@ import {
 } from '../components.js';
 import { h } from '../dom.js';
 import { prettyJson } from '../json_text.js';
+import { historyExtent, timelineCard } from '../runs.js';
 import { graphCard, groupCard, progressCard, resultCard, stepsCard } from '../workflow.js';
 
 export async function load({ get, query }) {
@@ -22,7 +24,11 @@ export async function load({ get, query }) {
         })),
         get('job/workflow', parameters).catch((error) => ({ error })),
     ]);
-    return { job, explanation, workflow };
+    // The runs are read last, so that they include that of a job whose row has just gone.
+    const past = await get('job/runs', parameters);
+    const isUnknown = !job && past.runs.length === 0 && !past.error;
+    const { settings } = isUnknown ? await get('history/settings') : {};
+    return { job, explanation, workflow, past, settings };
 }
 
 // Fixes and notes put commands in backticks. Stored text in them never has a backtick.
@@ -44,25 +50,7 @@ function explanationCard(job, { reasons, notes }, info) {
 const payloadCard = (job) =>
     job.payload !== undefined && card('Payload',
         job.payload === '' ? h('p.muted', 'Empty.') : textBlock(prettyJson(job.payload)),
-        job.payload_truncated &&
-            h('p.note', 'This is only the first 64 KiB.'));
-
-function errorCard(job, info) {
-    const failures = job.errors.length === 0 && job.last_error
-        ? [{ message: job.last_error }]
-        : [...job.errors].reverse();
-    const failureItem = ({ attempt, time: failedAt, worker, queue, message }) =>
-        h('li', { 'data-key': `${attempt} ${failedAt}` },
-            h('p.byline',
-                h('strong', attempt ? `Attempt ${attempt}` : 'Failure'),
-                failedAt ? time(failedAt) : null,
-                worker ? h('span', `on ${worker}`) : null,
-                queue && h('span', `in queue ${queue}`)),
-            h('pre.error-text', { tabindex: 0 }, message));
-    const nothing = info.records_errors ? 'No attempt has failed.' : 'The table records no errors.';
-    return card('Error history',
-        failures.length > 0 ? h('ul.entries', failures.map(failureItem)) : h('p.muted', nothing));
-}
+        job.payload_truncated && h('p.note', 'Only the beginning is shown or was kept.'));
 
 const detailsCard = (job, info) =>
     card('Details', facts([
@@ -71,6 +59,8 @@ const detailsCard = (job, info) =>
         ['Attempt', job.attempt],
         ['Due', job.due_at && time(job.due_at)],
         ['Unique key', job.unique_key],
+        ['Partition key', job.partition_key],
+        ['Headers', job.headers && h('span.mono', job.headers)],
         ['Worker', job.worker],
         ['Table', info.table],
     ]));
@@ -87,15 +77,23 @@ function rowCard({ columns = {}, wait_mark_column: parked }) {
         facts(Object.entries(columns).map(([name, value]) => [name, cell(name, value)])));
 }
 
-export function render({ job, explanation, workflow }, { query, info }) {
+export function render({ job, explanation, workflow, past, settings }, { query, info }) {
     const title = h('span.name', `Job ${query.get('id') ?? ''}`);
     const group = groupCard(workflow, removeFromGroupButton(info, query.get('id'), workflow));
     const cancelAll = cancelWithChildrenButton(info, query.get('id'), workflow);
-    if (!job && workflow.result) {
+    const record = past.runs.find((run) => 'payload' in run) ?? past.runs[0];
+    const pushAgain = record && (!job || job.state === 'done') && pushAgainButton(info, record.job);
+    if (!job && (record || workflow.result)) {
+        const state = workflow.result?.state ?? past.state;
+        const former = { ...record, id: query.get('id') };
         return [
-            pageHeader([title, stateBadge(workflow.result.state)], cancelAll),
-            h('p.muted', 'The job has left the table, and its result is kept.'),
-            graphCard(workflow), resultCard(workflow), stepsCard(workflow), group,
+            pageHeader([title, state && stateBadge(state)], cancelAll, pushAgain),
+            h('p.muted', 'The job has left the table.'),
+            graphCard(workflow),
+            h('div.columns', { 'data-key': `former job ${former.id}` },
+                h('div', resultCard(workflow), stepsCard(workflow),
+                    timelineCard(former, past, info)),
+                h('div', record && [payloadCard(former), detailsCard(former, info)], group)),
             redactionNote(info),
         ];
     }
@@ -103,21 +101,21 @@ export function render({ job, explanation, workflow }, { query, info }) {
         return [
             pageHeader(title),
             emptyState('There is no such job',
-                info.keeps_done_jobs
-                    ? 'It was deleted or purged, or it never existed. '
-                    : 'This table deletes finished jobs, so it may have succeeded. ',
+                settings
+                    ? historyExtent(past.oldest, settings)
+                    : `It may have finished, but the history is unavailable: ${past.error} `,
                 h('a', { href: 'jobs' }, 'List all jobs')),
         ];
     }
     return [
-        pageHeader([title, stateBadge(job.state)], [cancelAll, ...jobButtons(info, job)]),
+        pageHeader([title, stateBadge(job.state)], cancelAll, pushAgain, jobButtons(info, job)),
         workflow.error && h('p.note', `The workflow is unavailable: ${workflow.error.message}`),
         graphCard(workflow),
         h('div.columns', { 'data-key': `job ${job.id}` },
             h('div', progressCard(job), explanationCard(job, explanation, info),
                 resultCard(workflow),
                 stepsCard(workflow, (step) => redriveFromStepButton(info, job, step)),
-                payloadCard(job), errorCard(job, info)),
+                payloadCard(job), timelineCard(job, past, info)),
             h('div', detailsCard(job, info), group, !info.redacts && rowCard(job))),
         redactionNote(info),
     ];

@@ -6,12 +6,12 @@ import {
     queueLink, queueSelect, redactionNote, stateBadge, table, tabs, time,
 } from '../components.js';
 import { h } from '../dom.js';
-import { plural, total } from '../format.js';
+import { total } from '../format.js';
 import { navigate } from '../navigation.js';
+import { chartsButton } from '../runs.js';
+import { fullPage, pager, stoppedSearch } from '../search.js';
 import { jobCheckBox, selectionBar } from '../selection.js';
 import { kindsOf, statesOf } from './queues.js';
-
-const pageSize = 25;
 
 // An empty queue name is a condition too.
 const filterOf = (query) => ({
@@ -22,10 +22,10 @@ const filterOf = (query) => ({
     fingerprint: query.get('fingerprint') || null,
 });
 
-export async function load({ get, query }) {
+export async function load(context) {
     const [page, stats] = await Promise.all([
-        get('jobs', { ...filterOf(query), cursor: query.get('cursor'), limit: pageSize }),
-        get('queues'),
+        fullPage(context, 'jobs', 'jobs', filterOf(context.query)),
+        context.get('queues'),
     ]);
     return { page, stats };
 }
@@ -100,38 +100,32 @@ const jobTable = (jobs, info) =>
         { title: 'Payload and last error', kind: 'wide', cell: summary },
     ]);
 
-function noJobs(filter, page, query) {
-    if (page.next_cursor) {
-        return emptyState('No match so far', 'One request examines a limited number of rows. ',
-            'Go to the next page to continue.');
-    }
+function noJobs(filter, page, query, info) {
+    if (page.next_cursor) return stoppedSearch();
     if (query.has('cursor')) return emptyState('No more jobs', 'This is the end of the list.');
+    const { queue, kind, search } = filter;
+    const finished = info.has_control_tables && [' Finished jobs are in ',
+        h('a', { href: url('history', { queue, kind, search }) }, 'the history'), '.'];
     if (Object.values(filter).every((value) => value === null)) {
-        return emptyState('No jobs', 'Add one with ', h('code', "rowq push 'hello'"), '.');
+        return emptyState('No jobs', 'Add one with ', h('code', "rowq push 'hello'"), '.', finished);
     }
-    return emptyState('No job matches', h('a', { href: 'jobs' }, 'Clear the filters'));
+    return emptyState('No job matches',
+        h('a', { href: 'jobs' }, 'Clear the filters'), '.', finished);
 }
-
-const pager = (filter, page, query) =>
-    h('nav.pager', { 'aria-label': 'Paging', 'data-key': 'pager' },
-        h('span.muted', page.jobs.length > 0 && `${plural(page.jobs.length, 'job')} on this page`),
-        query.has('cursor') && h('a.button', { href: url('jobs', filter) }, 'First page'),
-        page.next_cursor && h('a.button',
-            { href: url('jobs', { ...filter, cursor: page.next_cursor }), 'data-key': 'next' },
-            'Next page'));
 
 export function render({ page, stats }, { query, info }) {
     const filter = filterOf(query);
     const queues = stats.queues.filter(({ queue }) => (filter.queue ?? queue) === queue);
     return [
-        pageHeader('Jobs', page.jobs.length > 0 && bulkButtons(filter, info)),
+        pageHeader('Jobs', chartsButton(filter, info),
+            page.jobs.length > 0 && bulkButtons(filter, info)),
         filterBar(filter, stats, queues, info),
         filter.fingerprint !== null && notice('neutral',
             h('span.clamp', 'Error group ', h('span.mono', filter.fingerprint)),
             h('a.nowrap', { href: url('jobs', { ...filter, fingerprint: null }) }, 'Remove filter')),
         selectionBar(page.jobs, info),
-        page.jobs.length > 0 ? jobTable(page.jobs, info) : noJobs(filter, page, query),
-        pager(filter, page, query),
+        page.jobs.length > 0 ? jobTable(page.jobs, info) : noJobs(filter, page, query, info),
+        pager('jobs', filter, page, query, page.jobs.length, 'job'),
         inexactNote(queues),
         redactionNote(info),
     ];

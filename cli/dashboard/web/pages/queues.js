@@ -3,12 +3,13 @@ import { pauseButton } from '../actions.js';
 import { url } from '../api.js';
 import { activityCharts } from '../charts.js';
 import {
-    badge, count, emptyState, inexactNote, needsControlTables, none, notice, pageHeader, queueLink,
-    queueName, table, tabs,
+    badge, count, emptyState, inexactNote, kindChartsLink, needsControlTables, none, notice,
+    pageHeader, queueLink, queueName, table, tabs,
 } from '../components.js';
 import { h } from '../dom.js';
-import { duration, number, total } from '../format.js';
+import { duration, elapsed, number, total } from '../format.js';
 import { addLimitButton, limitTable } from '../limits.js';
+import { truncationNote } from '../runs.js';
 
 const periods = [['15 min', 15], ['1 h', 60], ['6 h', 360], ['24 h', 1440]];
 const defaultMinutes = 60;
@@ -23,7 +24,8 @@ export async function load({ get, query, info }) {
         // The user may lack privileges on the limits, which must not hide the queues.
         info.has_control_tables && get('limits').catch(() => null),
         info.has_control_tables &&
-            get('run-stats', { minutes: minutesOf(query) }).catch((error) => ({ error })),
+            get('run-stats', { queue: query.get('queue'), minutes: minutesOf(query) })
+                .catch((error) => ({ error })),
     ]);
     return { stats, activity, runs, limits: limits?.limits ?? [] };
 }
@@ -114,12 +116,17 @@ function withQueueTotals(rows) {
     });
 }
 
-function runTable({ run_stats: all, error }, only, info) {
+function runStatsTable({ run_stats: all, error }, activity, info) {
     if (error) return h('p.note', `Run times are unavailable: ${error.message}`);
-    const rows = withQueueTotals(all.filter(({ queue }) => (only ?? queue) === queue));
+    const rows = withQueueTotals(all);
+    if (rows.length === 0) {
+        return activity.minutes.slice(1).some(({ succeeded }) => succeeded > 0) &&
+            h('p.note', 'Run times come from ', h('a', { href: 'history' }, 'the history'),
+                ', which has no run of this period.');
+    }
     const kindName = (row) => {
         if (row.kind === null) return h('b', 'all kinds');
-        return row.kind ? h('a.name', { href: rowUrl(null, row, info) }, row.kind) : none();
+        return kindChartsLink(row.kind, row.queue || null);
     };
     const failureRate = ({ queue, runs, failed }) => {
         if (failed === 0) return h('span.muted', '0%');
@@ -127,18 +134,17 @@ function runTable({ run_stats: all, error }, only, info) {
         return h('a.error-text', { href: url('errors', { queue: queue || null }) },
             percent < 0.1 ? '< 0.1%' : `${number(percent)}%`);
     };
-    const runTime = (seconds) => (seconds < 0.001 ? '< 1 ms' : duration(seconds));
     const numbers = (title, cell) => ({ title, kind: 'number', cell });
-    return rows.length > 0 && [
+    return [
         h('h2', 'Runs in this period'),
         table('Runs', rows, ({ queue, kind }) => JSON.stringify([queue, kind]), [
             { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
-            rows.some(({ kind }) => kind) && { title: 'Kind', cell: kindName },
+            { title: 'Kind', cell: kindName },
             numbers('Runs', (row) => number(row.runs)),
             numbers('Failed', (row) => number(row.failed)),
             numbers('Failure rate', failureRate),
-            numbers('Mean run time', (row) => runTime(row.mean_run_seconds)),
-            numbers('Longest run', (row) => runTime(row.max_run_seconds)),
+            numbers('Mean run time', (row) => elapsed(row.mean_run_seconds)),
+            numbers('Longest run', (row) => elapsed(row.max_run_seconds)),
         ]),
     ];
 }
@@ -189,7 +195,7 @@ export function render({ stats, activity, limits, runs }, { query, info }) {
         stats.more_queues && h('p.note', 'The table has more queues than are listed and counted.'),
         kindTable(kindsOf(queues), info),
         inexactNote(queues),
-        runs && runTable(runs, queue, info),
+        runs && [runStatsTable(runs, activity, info), truncationNote(runs)],
         limitTable(limits.filter((limit) => queue === null || limit.queue === queue), info),
     ];
 }

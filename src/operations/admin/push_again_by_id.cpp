@@ -1,0 +1,31 @@
+// Chooses the record from which a job is pushed again, for the CLI, the dashboard and Python alike.
+#include <rowq/admin.hpp>
+#include <rowq/error.hpp>
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rowq {
+
+PushResult push_again(
+    Broker& broker, const AnyTable& table, const Id& job, const AdminOptions& options) {
+    const Admin jobs(broker, table, options);
+    const auto name = fmt::format("job {} of {}", shell_word(to_string(job)), table.name());
+    if (const auto row = jobs.show(job); row && !is_finished(row->job.state))
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "{} is {}, so it would run twice: wait until it has finished, or cancel it", name,
+                to_string(row->job.state)));
+    const auto runs = jobs.history({.filter = {.job = job}}).runs;
+    if (runs.empty())
+        throw Error(
+            ErrorCode::not_found,
+            fmt::format("the history has no record of {}: push a new job instead", name));
+    const auto complete = std::ranges::find(runs, false, &RunRecord::payload_truncated);
+    return push_again(broker, table, complete != runs.end() ? *complete : runs.front());
+}
+
+} // namespace rowq

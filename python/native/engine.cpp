@@ -70,6 +70,8 @@ std::vector<std::string> Engine::creation_sql() {
     return all;
 }
 
+void Engine::migrate() { rowq::migrate(*broker_, {.table = shape_.name}); }
+
 std::shared_ptr<Engine::Clients> Engine::clients() const {
     const std::lock_guard lock(mutex_);
     return shared_ ? shared_ : own_;

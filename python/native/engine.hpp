@@ -49,6 +49,9 @@ public:
     // is that of a new table. Returns false if there is no table.
     bool open(bool may_create);
     [[nodiscard]] std::vector<std::string> creation_sql();
+    // Adds the control tables that a database from an older rowq lacks.
+    void migrate();
+    PushResult push_again(const Id& job) { return rowq::push_again(*broker_, table_, job); }
 
     // `session` is nothing, a Tx or a ClientSession.
     template <class... Session>

@@ -94,6 +94,31 @@ nb::object to_bytes(const std::optional<std::string>& value) {
 std::optional<std::int64_t> to_number(std::optional<Timestamp> time) {
     return time ? std::optional(time->time_since_epoch().count()) : std::nullopt;
 }
+std::optional<std::int64_t> to_number(std::optional<Microseconds> duration) {
+    return duration ? std::optional(duration->count()) : std::nullopt;
+}
+nb::object to_python(const RunRecord& run) {
+    nb::dict to;
+    to["job"] = run.job;
+    to["queue"] = to_str(run.queue);
+    to["kind"] = to_str(run.kind);
+    to["partition_key"] = run.partition_key ? to_str(*run.partition_key) : nb::none();
+    to["unique_key"] = run.unique_key ? to_str(*run.unique_key) : nb::none();
+    to["priority"] = run.priority;
+    to["attempt"] = run.attempt;
+    to["outcome"] = to_string(run.outcome);
+    to["worker"] = to_str(run.worker);
+    to["started_at"] = to_number(run.started_at());
+    to["ended_at"] = to_number(run.ended_at);
+    to["wait_time"] = to_number(run.wait_time);
+    to["run_time"] = to_number(run.run_time);
+    to["error"] = to_str(run.error);
+    to["log"] = to_str(run.log);
+    to["arguments"] = to_bytes(run.payload);
+    to["headers"] = to_bytes(run.headers);
+    to["payload_truncated"] = run.payload_truncated;
+    return to;
+}
 nb::object to_python(const JobResult& one) {
     return nb::make_tuple(
         one.id, to_string(one.state), to_bytes(one.value), to_str(one.error),
@@ -361,6 +386,80 @@ nb::object show(const Engine& engine, const Id& id) {
                         : nb::none());
 }
 
+RunFilter read_run_filter(const Fields& read) {
+    RunFilter to;
+    std::vector<std::string> outcomes;
+    read("job", to.job)("queue", to.queue)("kind", to.kind)("key", to.key)("host", to.host);
+    read("search", to.search)("since", to.since)("until", to.until)("outcome", outcomes);
+    for (const auto& name : outcomes) {
+        const auto outcome = parse_run_outcome(name);
+        if (!outcome)
+            throw Error(
+                ErrorCode::invalid_config,
+                shell_word(name) + " is not an outcome such as succeeded, failed or dead");
+        to.outcomes.push_back(*outcome);
+    }
+    return to;
+}
+
+nb::object read_history(const Engine& engine, const nb::dict& given) {
+    const Fields read(given);
+    RunQuery query{read_run_filter(read)};
+    read("limit", query.limit)("cursor", query.cursor);
+    std::optional<Timestamp> searched_to;
+    query.progress = [&, end = Steady::now() + Milliseconds(300)](Timestamp time) {
+        searched_to = time;
+        return Steady::now() < end;
+    };
+    const auto page = waiting([&] { return engine.admin()->history(query); });
+    return nb::make_tuple(to_python(page.runs), page.next_cursor, to_number(searched_to));
+}
+
+nb::list read_run_stats(const Engine& engine, const nb::dict& given) {
+    const Fields read(given);
+    RunStatsQuery query{read_run_filter(read)};
+    read("interval", query.interval);
+    const auto report = waiting([&] { return engine.admin()->run_stats(query); });
+    nb::list all;
+    for (const auto& one : report.stats) {
+        nb::dict to;
+        to["queue"] = to_str(one.queue);
+        to["kind"] = to_str(one.kind);
+        to["since"] = to_number(report.since);
+        to["period"] = to_number(one.period);
+        to["runs"] = one.runs;
+        to["failed"] = one.failed;
+        to["mean_run_time"] = one.mean_run_time.count();
+        to["max_run_time"] = one.max_run_time.count();
+        to["mean_wait_time"] = one.mean_wait_time.count();
+        to["max_wait_time"] = one.max_wait_time.count();
+        all.append(to);
+    }
+    return all;
+}
+
+nb::dict read_history_settings(const Engine& engine) {
+    nb::dict by_queue;
+    for (const auto& one : waiting([&] { return engine.admin()->history_settings(); })) {
+        nb::dict to;
+        to["enabled"] = one.enabled;
+        to["payload_bytes"] = one.payload_bytes;
+        to["log_bytes"] = one.log_bytes;
+        to["max_age"] = Microseconds(one.max_age.value()).count();
+        to["max_records"] = one.max_records;
+        by_queue[to_str(one.queue)] = to;
+    }
+    return by_queue;
+}
+
+void set_history(const Engine& engine, const nb::dict& given) {
+    const Fields read(given);
+    HistorySettings to;
+    read("queue", to.queue)("enabled", to.enabled)("payload_bytes", to.payload_bytes);
+    read("log_bytes", to.log_bytes)("max_age", to.max_age)("max_records", to.max_records);
+    waiting([&] { engine.admin()->set_history(to); });
+}
+
 // clang-format off
 void define_options(nb::module_& module) {
     nb::enum_<Option::Type>(module, "OptionType")
@@ -408,6 +507,7 @@ void define_engine(nb::module_& module) {
     nb::class_<Engine>(module, "Engine")
         .def(nb::new_(&make_for_process<Engine, Text, Text, const Config&, bool>))
         .def("open", &Engine::open, Waits())
+        .def("migrate", &Engine::migrate, Waits())
         .def("creation_sql", &Engine::creation_sql)
         .def_prop_ro("url", &Engine::url)
         .def("take_log", [](Engine& self) { return to_python(self.log->take()); })
@@ -417,6 +517,14 @@ void define_engine(nb::module_& module) {
             }));
         }, nb::arg(), nb::arg().none())
         .def("show", &show)
+        .def("history", &read_history)
+        .def("run_stats", &read_run_stats)
+        .def("history_settings", &read_history_settings)
+        .def("set_history", &set_history)
+        .def("reset_history", [](Engine& self, Text queue) { self.admin()->reset_history(queue); }, Waits())
+        .def("push_again", [](Engine& self, const Id& id) {
+            return to_python(waiting([&] { return self.push_again(id); }));
+        })
         .def("cancel", [](Engine& self, const Id& id) {
             return to_string(self.admin()->cancel(id));
         }, Waits())
@@ -538,6 +646,9 @@ void define_job(nb::module_& module) {
         })
         .def("set_progress", [](Job& self, double fraction, Text message) {
             self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });
+        })
+        .def("log", [](Job& self, Text text) {
+            self.worker->with_delivery(self, [&](Delivery& it) { it.log(text); });
         })
         .def("ack", &ack_job)
         .def("ack_without_result", &ack_job_without_result)

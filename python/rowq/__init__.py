@@ -26,6 +26,7 @@ from ._errors import (
     Suspended,
     WaitTimeoutError,
 )
+from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
 from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
 from ._steps import Steps
 from ._tasks import NewJob, PushOptions, Task
@@ -44,6 +45,8 @@ __all__ = [
     "Error",
     "Group",
     "GroupStatus",
+    "History",
+    "HistorySettings",
     "Interrupted",
     "Job",
     "JobFailedError",
@@ -53,6 +56,9 @@ __all__ = [
     "NotFoundError",
     "PushOptions",
     "RetryAfter",
+    "RunFilter",
+    "RunRecord",
+    "RunStats",
     "SchemaError",
     "Snooze",
     "Steps",

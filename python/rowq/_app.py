@@ -32,6 +32,7 @@ from urllib.parse import quote
 from . import _native, _sessions
 from ._delivery import Delivery, note_pushes
 from ._errors import ConfigError, SchemaError
+from ._history import History
 from ._jobs import Group, Job, id_of
 from ._option_types import ConnectionOptions, KindOptions
 from ._options import declared, reject_unknown
@@ -211,6 +212,11 @@ class App:
     def job(self, id: Id) -> Job[Any]:
         """Returns a handle for the job with this id, without checking that it exists."""
         return Job(self, id_of(id))
+
+    @property
+    def history(self) -> History:
+        """The past runs of all jobs, with their times and logs."""
+        return History(self)
 
     def group(self, name: str, *, connection: object = None) -> Group:
         """Returns a handle for a job group. A name is used once, so put the subject into it.

@@ -173,6 +173,15 @@ def _exiting_on_errors() -> Iterator[None]:
         sys.exit(2 if isinstance(error, ConfigError) else 1)
 
 
+class _TextLog(logging.Formatter):
+    def formatMessage(self, record: logging.LogRecord) -> str:
+        # The messages of the logger `rowq` name their jobs themselves.
+        job = None if record.name == logger.name else getattr(record, "rowq_id", None)
+        source = record.name if job is None else f"{record.name} [job {job!r}]"
+        start = f"{self.formatTime(record)} [{record.process}] {record.levelname}"
+        return f"{start} {source}: {record.message}"
+
+
 class _JsonLog(logging.Formatter):
     def format(self, record: logging.LogRecord) -> str:
         time = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
@@ -188,9 +197,8 @@ def _load(plan: dict[str, Any]) -> tuple[App, _native.WorkerPlan]:
     app: App = pkgutil.resolve_name(plan["loader"])(plan["name"])
     settings = plan_for(app, plan["options"] | plan["process"])
     if not logger.hasHandlers():
-        text = logging.Formatter("%(asctime)s [%(process)d] %(levelname)s %(name)s: %(message)s")
         handler = logging.StreamHandler()
-        handler.setFormatter(_JsonLog() if settings.logs_json else text)
+        handler.setFormatter(_JsonLog() if settings.logs_json else _TextLog())
         logging.basicConfig(level=logging.INFO, handlers=[handler])
     return app, settings
 

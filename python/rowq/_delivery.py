@@ -144,6 +144,10 @@ class Delivery:
         """Reports progress from 0 to 1 with the next heartbeat. Sends nothing itself."""
         self._job.set_progress(fraction, message)
 
+    def log(self, text: str) -> None:
+        """Adds a line to this run's log in the history, as `logging` does. Prints nothing."""
+        self._job.log(text.encode(errors="replace").decode())
+
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, and then of the members of `after_group`."""
         return read_results(_native.Call(self._job, 0, False, False, None).parents())

@@ -15,6 +15,7 @@ from ._waiting import awaitable, in_thread, pauses
 
 if TYPE_CHECKING:
     from ._app import App
+    from ._history import RunRecord
     from ._native import Engine, _Result
     from ._sessions import Session
 
@@ -117,6 +118,18 @@ class Job(Generic[R]):
             return None
         return JobInfo(*row[:4], to_datetime(row[4]), decode(row[5]), *row[6:])
 
+    def runs(self, limit: int = 20) -> list[RunRecord]:
+        """Returns the job's runs from the history, newest first, even if its row is gone."""
+        return self.app.history.runs(job=self.id, limit=limit)
+
+    def push_again(self) -> Job[Any]:
+        """Pushes a copy of this finished job, in a transaction of its own. It keeps no result.
+
+        Raises `NotFoundError` if the history has no record of the job, and `ConfigError` if it is
+        unfinished or its arguments were not kept.
+        """
+        return Job(self.app, *self.app._engine().push_again(self.id))
+
     def cancel(self) -> bool:
         """Cancels the job, and waits up to 3 s if it is running. False if it had ended."""
         return self.app._engine().cancel(self.id) not in ("finished", "not_found")
@@ -142,6 +155,8 @@ class Job(Generic[R]):
         return await in_thread(self.status)
 
     ashow = awaitable(show)
+    aruns = awaitable(runs)
+    apush_again = awaitable(push_again)
     acancel = awaitable(cancel)
 
 

@@ -40,6 +40,7 @@ from ._errors import (
 from ._option_types import DeclaredWorkerOptions
 from ._options import declared
 from ._replay import class_path, is_final
+from ._task_log import capture_task_logs
 from ._values import Duration, encode, microseconds
 from ._waiting import in_thread
 
@@ -179,6 +180,7 @@ class Worker:
             forward_log(self._engine)
         self._process = os.getpid()
         _running.add(self)
+        capture_task_logs()
         self._threads = 1
         _spawn(self._watch, mode, control)
         _spawn(self._tick)

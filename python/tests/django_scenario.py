@@ -1,6 +1,7 @@
 """What test_examples.py runs in the Django example's shell, beside a worker with one thread."""
 
 import asyncio
+import logging
 from datetime import timedelta
 
 import pytest
@@ -23,6 +24,7 @@ SESSION_SQL = {
 
 @task(takes_context=True, priority=5)
 async def count_users(context):
+    await sync_to_async(logging.getLogger("shop").info)("counting users")
     return [context.attempt, await User.objects.acount()]
 
 
@@ -73,6 +75,7 @@ def main():
     assert failed.errors[0].exception_class_path.endswith("User.DoesNotExist")
     later = welcome.using(run_after=timezone.now() + timedelta(hours=1), priority=9).enqueue(1)
     assert finished(asyncio.run(count_users.aenqueue())).return_value == [1, 1]
+    assert len(get_app().history.runs(search="INFO shop: counting users")) == 1
     assert welcome.get_result(later.id) == later
 
     running = endless.enqueue()

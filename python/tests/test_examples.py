@@ -1,7 +1,9 @@
 """The examples in python/examples, and with them the Django backend."""
 
 import runpy
+import contextlib
 import shutil
+import sqlite3
 from pathlib import Path
 
 from fastapi.testclient import TestClient
@@ -59,3 +61,13 @@ def test_django(server, url, start, monkeypatch):
     assert "DoesNotExist" in command("python", "manage.py", "rowq", "ls", "--state", "dead")
     worker.terminate()
     assert worker.wait(SOON) == 0
+
+
+def test_djangos_migration_upgrades_an_older_database(url):
+    shutil.copytree(EXAMPLES / "django_shop", ".", dirs_exist_ok=True)
+    with open("shop/settings.py", "a") as settings:
+        print("DATABASES['default']['NAME'] = 'rowq.db'", file=settings)
+    with contextlib.closing(sqlite3.connect("rowq.db")) as old:
+        old.executescript((EXAMPLES.parents[1] / "tests/cli/data/version_0_10.sql").read_text())
+    command("python", "manage.py", "migrate", "rowq")
+    assert command("rowq", "history") == ""

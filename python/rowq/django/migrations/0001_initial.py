@@ -24,6 +24,7 @@ def create_tables(_: object, editor: Any) -> None:
                 editor.execute(statement, None)
         else:
             engine.open(True)
+            engine.migrate()
 
 
 class Migration(migrations.Migration):  # type: ignore[misc]

@@ -1,0 +1,90 @@
+"""The history of runs, and what tasks log into it."""
+
+import asyncio
+import json
+import logging
+import threading
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+import rowq
+from conftest import SOON, command, drain, on
+
+
+@on("sqlite", "postgres")
+def test_a_finished_job_is_found_and_pushed_again(app):
+    @app.task(kind="email", backoff=(0.01, 0.01))
+    def email(to):
+        rowq.current_job().log(f"sending to {to} \udc80")
+        assert to == "bob" or rowq.current_job().attempt > 1
+
+    job, _ = email.using(partition_key=7, headers={"h": "i"}).push("ada"), email.push("bob")
+    with pytest.raises(rowq.ConfigError, match="run twice"):
+        job.push_again()
+    drain(app)
+    last, first = job.runs()
+    assert (first.outcome, last.outcome, last.attempt) == ("failed", "succeeded", 2)
+    assert (last.arguments, last.headers["h"]) == ({"to": "ada"}, "i")
+    assert last.log == "sending to ada ?\n" and "AssertionError" in first.error
+    assert last.started_at + last.run_time == last.ended_at <= datetime.now(UTC)
+    runs = app.history.runs
+    assert runs(search="to ada", outcome="succeeded", since=timedelta(days=1)) == [last]
+    assert asyncio.run(app.history.aruns(key="7", until=last.ended_at)) == [first]
+    assert [(one.kind, one.runs, one.failed) for one in app.history.stats()] == [("email", 3, 1)]
+    for wrong in ({"outcome": "fine"}, {"serch": "a"}, {"limit": 0}, {"since": "x"}, {"kind": 1}):
+        with pytest.raises(rowq.ConfigError):
+            runs(**wrong)
+
+    app.history.set("default", log_bytes=0)
+    app.history.set(max_age=3_600)
+    again = job.push_again()
+    drain(app)
+    assert (again.runs()[0].arguments, again.runs()[0].log) == ({"to": "ada"}, "")
+    app.history.reset("default")
+    settings = app.history.settings("default")
+    assert (settings.log_bytes, settings.max_age) == (4_096, timedelta(hours=1))
+    with pytest.raises(rowq.NotFoundError):
+        app.job(99).push_again()
+
+
+def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, capsys):
+    def scrub(record):
+        record.msg = record.msg.replace("hunter2", "***")
+        return True
+
+    log, handler = logging.Logger("shop", logging.INFO), logging.StreamHandler()
+    handler.addFilter(scrub)
+    log.addHandler(handler)
+    log.addFilter(lambda record: record.msg != "filtered")
+    together = threading.Barrier(4)
+
+    @app.task
+    def plain(n):
+        together.wait(SOON)
+        log.debug("too detailed")
+        log.info("filtered")
+        log.info("hunter2 %s", n)
+
+    @app.task
+    async def coroutine(n):
+        await asyncio.gather(asyncio.to_thread(plain.function, n))
+
+    jobs = [task.push(n) for n, task in enumerate([plain, coroutine] * 2)]
+    drain(app, workers=4)
+    lines = [f"*** {n}" for n in range(4)]
+    assert [job.runs()[0].log.partition(" INFO shop: ")[2].strip() for job in jobs] == lines
+    assert sorted(capsys.readouterr().err.splitlines()) == lines
+
+
+@pytest.mark.parametrize("log_format", ["text", "json"])
+def test_a_worker_without_log_settings_keeps_info_and_prints_the_id(app, start, log_format):
+    Path("mail.py").write_text(
+        "import logging, rowq\napp = rowq.App()\n@app.task\ndef send(): logging.info('sent')"
+    )
+    job = app.external("mail.send").push()
+    assert start("rowq-worker", "mail", "--drain", "--log-format", log_format).wait(SOON) == 0
+    (line,) = (line for line in Path("log").read_text().splitlines() if "sent" in line)
+    assert json.loads(line)["id"] == 1 if log_format == "json" else "[job 1]: sent" in line
+    assert "INFO root: sent" in command("rowq", "history", job.id)

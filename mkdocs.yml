@@ -81,6 +81,7 @@ nav:
           - docs/operate/privileges.md
           - docs/operate/runbook.md
           - docs/operate/admin.md
+          - docs/operate/history.md
           - docs/operate/errors.md
           - Use the dashboard: docs/operate/dashboard.md
           - Monitor workers: docs/operate/metrics.md

@@ -55,7 +55,8 @@ foreach(bridge ${rowq_bridges})
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/${bridge}.cpp rowq_bridge_${bridge})
 endforeach()
 if(TARGET rowq_cli)
-    foreach(script enqueue-jobs/expiry.sh handle-jobs/webhooks.sh workflows/count_words.sh)
+    foreach(script enqueue-jobs/expiry.sh handle-jobs/webhooks.sh operate/history.sh
+            workflows/count_words.sh)
         cmake_path(GET script STEM name)
         add_test(NAME example.${name}
             COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh

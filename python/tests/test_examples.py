@@ -1,7 +1,7 @@
 """The examples in python/examples, and with them the Django backend."""
 
-import runpy
 import contextlib
+import runpy
 import shutil
 import sqlite3
 from pathlib import Path

@@ -652,6 +652,7 @@ void define_job(nb::module_& module) {
         })
         .def("ack", &ack_job)
         .def("ack_without_result", &ack_job_without_result)
+        .def("release", [](Job& self) { self.worker->with_delivery(self, release_job); })
         .def("snooze", [](Job& self, std::int64_t delay) {
             self.worker->with_delivery(self, [&](Delivery& it) {
                 it.settle_async(snooze(Microseconds(delay)));

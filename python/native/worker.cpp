@@ -47,6 +47,17 @@ std::int64_t read_counter(pid_t thread, Counter counter) {
 
 } // namespace
 
+// A halt overrides the snooze, so that the history says `interrupted`. But it would fail a job that
+// has timed out, even if another task is to blame.
+void release_job(Delivery& delivery) {
+    try {
+        if (!delivery.timed_out()) Workflow(delivery).halt();
+    } catch (const Error& error) {
+        if (error.code() != ErrorCode::closed) throw;
+    }
+    delivery.settle_async(snooze(0s));
+}
+
 Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     : engine_(std::move(engine)), settings_(std::move(settings)), broker_(engine_->test_broker()) {
     const auto& table = engine_->table();
@@ -358,7 +369,7 @@ void Worker::abandon() {
     for (const auto& job : std::exchange(running_, {})) {
         job->steps.clear(); // their tasks will not go on, and the settlement would wait for them
         if (job->blame.empty())
-            job->delivery.settle_async(snooze(0s));
+            release_job(job->delivery);
         else
             job->delivery.fail(JobFailure(job->blame));
     }

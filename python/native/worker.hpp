@@ -30,6 +30,9 @@ struct WorkerSettings {
     bool exports_metrics = false, exports_backlog = false;
 };
 
+// Gives an interrupted job back without using an attempt.
+void release_job(Delivery& delivery);
+
 // Thread safe. Holds its mutex only briefly, so callers may keep the GIL unless a call says it waits.
 class Worker : public std::enable_shared_from_this<Worker> {
 public:

@@ -309,7 +309,7 @@ class Worker:
             self._native.request_stop()
             self._loop_was_woken = False
             for unstarted, _ in [(job, handler), *self._for_loop]:
-                unstarted.snooze(0)
+                unstarted.release()
 
     def _start_coroutines(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop_was_woken = False
@@ -367,7 +367,7 @@ class Worker:
         except Exception as invalid:
             error = invalid
         if isinstance(error, (Snooze, Suspended, Interrupted)) and not is_final(error):
-            return job.snooze(max(delay, 0))
+            return job.release() if isinstance(error, Interrupted) else job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
         retried = isinstance(
             error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)

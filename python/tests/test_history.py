@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import rowq
-from conftest import SOON, command, drain, on
+from conftest import SOON, command, drain, eventually, on
 
 
 @on("sqlite", "postgres")
@@ -76,6 +76,22 @@ def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, caps
     lines = [f"*** {n}" for n in range(4)]
     assert [job.runs()[0].log.partition(" INFO shop: ")[2].strip() for job in jobs] == lines
     assert sorted(capsys.readouterr().err.splitlines()) == lines
+
+
+def test_a_shutdown_is_recorded_as_an_interruption_with_the_log(app):
+    started = threading.Event()
+
+    @app.task
+    async def endless():
+        logging.getLogger("shop").warning("halfway")
+        started.set()
+        await asyncio.Event().wait()
+
+    job = endless.push()
+    with rowq.Worker(app, rowq.WorkerOptions(grace=0)):
+        assert started.wait(SOON)
+    (run,) = eventually(job.runs)
+    assert (run.outcome, job.show().attempt) == ("interrupted", 1) and "halfway" in run.log
 
 
 @pytest.mark.parametrize("log_format", ["text", "json"])

@@ -222,7 +222,7 @@ const scenarios = {
 
     async 'an operator finds an email that was sent, reads its log and pushes it again'() {
         const queue = ['--queue', 'outbox'];
-        const id = rowq(['push', ...queue, '--kind', 'email', '{"to":"grace@example.org"}']).trim();
+        const id = rowq(['push', ...queue, '--kind', 'email', '{"email":"grace@example.org"}']).trim();
         writeFile('send.sh', `echo 'connecting to ${markup}'
             [ $ROWQ_ATTEMPT = 2 ] || { echo 'connection refused' >&2; exit 1; }
             echo '250 OK: queued as 4F2A'`);
@@ -232,10 +232,10 @@ const scenarios = {
         await see('2 runs on this page');
         await audit(page, 'history');
         await page.getByLabel('Until').fill('2020-01-01T00:00');
-        await page.getByLabel('Outcome').selectOption('succeeded');
         await button('Search').click();
         await heading('No run matches');
         await see('The history goes back to');
+        await page.getByLabel('Outcome').selectOption('succeeded');
         await link('Any time').click();
         await see('1 run on this page');
         await link('email').click();

@@ -24,7 +24,7 @@ TEST_P(CancelCommand, terminates_the_command_of_another_process) {
     worker->signal(SIGTERM);
     EXPECT_EQ(worker->wait().status, 0);
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"600", "0"}));
-    EXPECT_NE(run("rowq show 1").out.find("cancelled by an operator"), std::string::npos);
+    EXPECT_NE(run("rowq show 1").out.find("cancelled at 2"), std::string::npos);
 }
 
 TEST_P(CancelCommand, terminates_a_batch_and_repeats_its_other_jobs) {

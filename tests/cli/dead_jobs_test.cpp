@@ -150,7 +150,7 @@ TEST_P(RecordedStderr, is_the_tail_and_does_not_wait_for_background_processes) {
     EXPECT_TRUE(message.starts_with("exit status 3: ?") && message.ends_with("?end")) << message;
     folder.write("go", "");
     EXPECT_TRUE(eventually_logs("late"));
-    EXPECT_EQ(lines("log").at(0).size(), 10'000'003U);
+    EXPECT_EQ(run("tr -dc '\\0' <log | wc -c").out, "10000000\n");
 }
 
 TEST_P(RecordedStderr, that_nobody_reads_does_not_prevent_the_timeout) {

@@ -60,11 +60,11 @@ export const notice = (tone, ...content) =>
 export const button = (label, onclick, { kind, name } = {}) =>
     h('button', { type: 'button', class: kind, 'aria-label': name, onclick }, label);
 
-/** Links of which one is current. Each choice is {label, href, current}. */
+/** Links of which one is current. Each choice is {label, href, current}, and may have `onclick`. */
 export const tabs = (name, choices) =>
     h('nav.tabs', { 'aria-label': name },
-        choices.map(({ label, href, current }) =>
-            h('a', { href, 'aria-current': current && 'true', 'data-key': href }, label)));
+        choices.map(({ label, href, current, onclick }) =>
+            h('a', { href, onclick, 'aria-current': current && 'true', 'data-key': href }, label)));
 
 /** A list of [name, value] pairs. Pairs without a value are left out. */
 export const facts = (pairs) =>

@@ -26,6 +26,17 @@ function midnight(daysAgo) {
     return new Date(now.getFullYear(), now.getMonth(), now.getDate() - daysAgo).toISOString();
 }
 
+// The form shows local times. The URL has UTC, so that a link means the same to everyone.
+function typedFilter({ job, kind }) {
+    const typed = { job, kind: kind === '' ? '' : null }; // no field can say "without a kind"
+    for (const [name, value] of new FormData(document.querySelector('form.fields'))) {
+        const isTime = name === 'since' || name === 'until';
+        if (value) typed[name] = isTime ? new Date(value).toISOString() : value;
+    }
+    return typed;
+}
+
+// A click also applies what has been typed, or the form would not describe the list below it.
 const dayTabs = (filter) =>
     tabs('Period', [
         ['Any time', null, null],
@@ -35,18 +46,15 @@ const dayTabs = (filter) =>
         label,
         href: url('history', { ...filter, since, until }),
         current: since === filter.since && until === filter.until,
+        onclick: ({ target }) => {
+            target.href = url('history', { ...typedFilter(filter), since, until });
+        },
     })));
 
-// The form shows local times. The URL has UTC, so that a link means the same to everyone.
 function filterForm(filter, runs, info) {
     const onsubmit = (event) => {
         event.preventDefault();
-        const given = { job: filter.job };
-        for (const [name, value] of new FormData(event.target)) {
-            const isTime = name === 'since' || name === 'until';
-            if (value) given[name] = isTime ? new Date(value).toISOString() : value;
-        }
-        navigate(url('history', given));
+        navigate(url('history', typedFilter(filter)));
     };
     const field = (label, name, more = {}) =>
         h('label', { class: more.type }, label,
@@ -93,6 +101,7 @@ export function render(data, { query, info }) {
             chartsButton(filter, info), dayTabs(filter)),
         filterForm(filter, page.runs, info),
         filter.job !== null && notice('neutral', h('span.name', `Runs of job ${filter.job}`)),
+        filter.kind === '' && notice('neutral', 'Runs of jobs without a kind'),
         page.runs.length > 0 ? runTable(page.runs, info) : nothing,
         pager('history', filter, page, query, page.runs.length, 'run'),
         page.runs.length > 0 && h('p.note', extent, 'Times are in your time zone.'),

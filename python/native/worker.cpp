@@ -75,14 +75,6 @@ Worker::~Worker() {
     if (getpid() == process_) engine_->leave_pool_of(*broker_);
 }
 
-// In a pool, queues with a backlog take turns claim by claim. Otherwise each would claim a few jobs at a time.
-bool Worker::pools_queues() const {
-    const auto& all = settings_.plan.subscriptions;
-    return all.size() > 1 && std::ranges::all_of(all, [&](const auto& one) {
-               return one.workers == settings_.plan.workers && !one.max_in_flight;
-           });
-}
-
 void Worker::subscribe(Config::Subscription entry) {
     TextReceiver::Kinds kinds;
     std::map<std::string, std::string> tasks;
@@ -95,15 +87,15 @@ void Worker::subscribe(Config::Subscription entry) {
         auto added = kind.apply_to(kinds.add(task.first));
         if (kind.timeout) added.timeout(*kind.timeout, settings_.stuck_after);
     }
-    // Python's threads run the jobs, so the subscription needs no workers for that.
-    const auto workers = std::exchange(entry.workers, {}).value();
+    const auto workers = entry.workers.value();
     const auto& table = engine_->table();
     constexpr std::size_t max_prefetched = 1'000;
     TextReceiver receiver(*broker_, table, entry.queue, kinds);
     receiver.options().max_in_flight(
         workers + (table.claim() == ClaimStrategy::lease ? max_prefetched : 0));
     entry.apply_to(receiver.options()).drain(settings_.drain);
-    if (has_pool_) receiver.options().workers(WorkerPool{"main", workers});
+    // In a pool, queues with a backlog take turns claim by claim, and each reports the others' jobs as busy workers.
+    if (const auto& sharing = settings_.plan.sharing_queues; sharing.size() > 1 && sharing.contains(entry.queue)) receiver.options().workers(WorkerPool{"main", workers});
     sources_.push_back(
         {std::move(receiver), std::move(tasks), entry.sync_settle.value_or(false), workers});
 }

@@ -101,7 +101,6 @@ private:
     [[nodiscard]] std::unique_lock<std::mutex> locked();
     [[nodiscard]] std::size_t free_slots() const noexcept;
     void subscribe(Config::Subscription entry);
-    [[nodiscard]] bool pools_queues() const;
     void receive();
     void poll_receivers(std::unique_lock<std::mutex>& lock);
     void end(std::string reason, std::optional<Milliseconds> grace);
@@ -115,7 +114,6 @@ private:
     const pid_t process_ = getpid();
     const std::shared_ptr<Engine> engine_;
     const WorkerSettings settings_;
-    const bool has_pool_ = pools_queues();
     std::shared_ptr<Broker> broker_;
     std::optional<Broker> backlog_reader_;
     std::optional<MetricsExporter> exporter_;

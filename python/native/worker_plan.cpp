@@ -55,10 +55,12 @@ WorkerPlan::WorkerPlan(
     for (const auto& queue : queues) {
         auto& entry = subscriptions.emplace_back(entry_for(config, table, queue));
         entry.set(options);
-        if (entry.workers && !options.contains("workers"))
+        if (entry.workers && !options.contains("workers")) {
             workers += *entry.workers;
-        else
+} else {
             entry.workers = shared = entry.workers.value_or(default_workers);
+sharing_queues.insert(queue);
+}
     }
     workers += shared;
 }

@@ -4,6 +4,8 @@
 
 #include <rowq/config.hpp>
 
+#include <set>
+
 namespace rowq::python {
 
 struct WorkerPlan {
@@ -15,6 +17,7 @@ struct WorkerPlan {
     Config config;                                   // with only this table's limits and schedules
     std::vector<Config::Subscription> subscriptions; // one for each queue, with `workers` set
     std::size_t workers = 0;                         // of the whole process
+    std::set<std::string> sharing_queues; // those without workers of their own
     std::chrono::milliseconds grace{30'000};
 };
 

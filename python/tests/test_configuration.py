@@ -1,5 +1,6 @@
 """The options of the configuration file, and their precedence."""
 
+import asyncio
 import contextlib
 import json
 import threading
@@ -127,3 +128,29 @@ def test_what_python_cannot_do_is_refused(configured):
         rowq.App(pool_size=1.5)
     with pytest.raises(rowq.ConfigError, match="no option lease"):
         rowq.App(lease=1)
+
+
+@pytest.mark.parametrize(
+    ("queues", "is_async"), [(["a"], False), (["a"], True), (["a", "b", "own"], False)]
+)
+def test_a_worker_reports_its_busy_threads(configured, queues, is_async):
+    app = configured('subscription = [{ queue = "own", workers = 2 }]')
+    finish = threading.Event()
+
+    def block():
+        finish.wait(SOON)
+
+    async def block_async():
+        await asyncio.to_thread(block)
+
+    task = app.task(block_async if is_async else block, kind="k", queue="a")
+    for _ in range(8):
+        task.push()
+    sharing = queues[:2]
+    with rowq.Worker(app, rowq.WorkerOptions(queues=queues)):
+        try:
+            eventually(lambda: command("rowq", "workers").count("8/8") == len(sharing))
+            job = task.using(queue=sharing[-1]).push()
+            eventually(lambda: "All 8 workers" in command("rowq", "explain", job.id))
+        finally:
+            finish.set()

@@ -211,8 +211,32 @@ TEST_P(ReceivingOnSqlite, passes_over_a_job_that_cannot_be_decoded) {
     EXPECT_TRUE(eventually([&] { return count() == 1; }));
 }
 
+TEST_P(Receiving, each_unsettled_job_occupies_a_worker) {
+    insert_range(session(), 1, 50);
+    subscribe(jobs()).workers(3);
+    worker->start();
+    auto held = take(3);
+    EXPECT_TRUE(receiver->receive(5, 100ms).empty());
+    EXPECT_TRUE(eventually([&] { return admin().explain(50).reasons[0].message.starts_with("All 3 workers"); }));
+    EXPECT_EQ(admin().stats().queues.at(0).workers, 3U);
+    held[0].delivery.settle(ack());
+    EXPECT_EQ(worker->health().subscriptions.at(0).busy, 2U);
+    EXPECT_EQ(receiver->receive(5, soon).size(), 1U);
+}
+
+TEST_P(ReceivingOnSqlite, the_calls_show_the_capacity_if_no_workers_are_set) {
+    insert_range(session(), 1, 2);
+    subscribe(jobs());
+    worker->start();
+    const auto held = take(2);
+    EXPECT_EQ(worker->health().subscriptions.at(0).workers, 2U);
+    EXPECT_TRUE(receiver->receive(3, 0ms).empty());
+    EXPECT_EQ(worker->health().subscriptions.at(0).workers, 5U);
+    EXPECT_EQ(worker->health().subscriptions.at(0).busy, 2U);
+}
+
 TEST_P(ReceivingOnSqlite, a_broker_that_never_starts_closes_its_receivers) {
-    subscribe(jobs()).workers(4);
+    subscribe(jobs()).workers(0);
     EXPECT_EQ(start_error(*worker).value().code(), ErrorCode::invalid_config);
     EXPECT_EQ(
         error_of([&] { static_cast<void>(receiver->receive(0, 0ms)); }).value().code(),

@@ -20,7 +20,7 @@ protected:
             .max_window = 2 * size,
             .max_prefetch = 100,
             .pool_size = size,
-            .pool_workers = size};
+            .max_tasks = size};
         pool_->add(low.emplace(config, now), low_share, [](auto) {});
         config.single_fifo_group = fifo;
         pool_->add(high.emplace(config, now), high_share, [](auto) {});

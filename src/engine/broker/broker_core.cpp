@@ -40,6 +40,7 @@ void apply_max_in_flight(const consume::SubscriptionConfig& config) {
         options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
     const std::size_t limit = options.max_in_flight.value_or(0);
     if (limit == 0 || options.workers == 0) return;
+    if (options.inbox && options.workers == consume::Inbox::unknown_workers) return;
     options.workers = std::min(options.workers, limit);
     if (!config.handler.call_batch) return;
     options.batch = std::min(options.batch.value_or(default_batch_size), limit / options.workers);

@@ -399,8 +399,12 @@ Consumer::Status Consumer::status() const {
         status.problems.push_back({"claim_rejected", error, {}, id});
     const std::lock_guard lock(mutex_);
     status.started = scheduler_.jobs().started();
-    health.busy = inbox_ == nullptr ? health.workers - scheduler_.startable_tasks()
-                                    : status.started.size() / config_.max_running();
+    std::size_t free = scheduler_.startable_tasks(); // of a receiver: what its callers ask for
+    if (inbox_ != nullptr && health.workers == Inbox::unknown_workers)
+        health.workers = std::max<std::size_t>(scheduler_.running_tasks() + free, 1);
+    else if (inbox_ != nullptr)
+        free = health.workers - std::min(health.workers, scheduler_.running_tasks());
+    health.busy = health.workers - free;
     health.in_flight = scheduler_.jobs().size();
     health.stuck = static_cast<std::size_t>(
         std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
@@ -408,10 +412,7 @@ Consumer::Status Consumer::status() const {
                      (health.busy == health.workers || config_.reads_one_fifo_group());
     if (pool_) {
         health.worker_pool = config_.options->worker_pool.value().name;
-        health.busy =
-            health.workers - std::min(
-                                 inbox_ != nullptr ? health.workers : scheduler_.startable_tasks(),
-                                 pool_->free_workers());
+        health.busy = health.workers - std::min(free, pool_->free_workers());
         status.pool_size = pool_->size();
         if (health.stuck == status.started.size() && health.stuck > 0)
             status.stuck_workers = scheduler_.running_tasks();

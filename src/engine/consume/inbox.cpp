@@ -83,6 +83,7 @@ bool Inbox::closed() {
 ReceiverCore::ReceiverCore(Subscription subscribed)
     : subscription(std::move(subscribed)), inbox_(std::make_shared<consume::Inbox>()) {
     Access::options(subscription).inbox = inbox_;
+    subscription.workers(consume::Inbox::unknown_workers);
 }
 
 ReceiverCore::~ReceiverCore() {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <mutex>
 
 namespace rowq::detail::consume {
@@ -17,6 +18,9 @@ class Consumer;
 // between open() and close(), and close() waits for those that are inside. Thread safe.
 class Inbox {
 public:
+    // The `workers` of a receiver whose program has not said how many jobs it can run.
+    static constexpr std::size_t unknown_workers = SIZE_MAX;
+
     void open(Consumer& consumer);
     // The consumer must be stopping, so that its callers return.
     void close();

@@ -30,7 +30,7 @@ constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - 
 Scheduler::Scheduler(const SchedulerConfig& config, Time now)
     : config_(config),
       pacer_(config.poll_interval, config.max_concurrent_claims),
-      prefetch_(config.pool_size > 0 ? config.pool_workers : config.workers, config.max_window),
+      prefetch_(config.pool_size > 0 ? config.max_tasks : config.workers, config.max_window),
       poison_(config.poison, now),
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
@@ -65,7 +65,7 @@ Scheduler::Time Scheduler::next_start_time() const noexcept {
     if (jobs_.ready_tasks() == 0 || !grant_.may_start ||
         (!batches() && jobs_.started_count() >= limit))
         return Time::max();
-    if (config_.pool_size > 0 && running_tasks() >= config_.pool_workers) return Time::max();
+    if (config_.max_tasks > 0 && running_tasks() >= config_.max_tasks) return Time::max();
     return rejected_.empty() ? Time{} : rejected_deadline_;
 }
 
@@ -107,8 +107,8 @@ std::size_t Scheduler::free_slots() const noexcept {
 // still allows. That cap does not apply to batch handlers, unless their batch size is 1.
 std::size_t Scheduler::startable_tasks() const noexcept {
     std::size_t free = config_.pulled ? demand() : config_.workers - busy_workers_;
-    if (config_.pool_size > 0)
-        free = std::min(free, saturating_sub(config_.pool_workers, running_tasks()));
+    if (config_.max_tasks > 0)
+        free = std::min(free, saturating_sub(config_.max_tasks, running_tasks()));
     return batches() ? free : std::min(free, free_slots());
 }
 
@@ -140,7 +140,7 @@ admission::Window Scheduler::window() const noexcept {
         return {};
     const bool has_backlog = pacer_.has_backlog();
     // The pool counts on prefetched jobs to occupy any worker that becomes free.
-    if (config_.pool_size > 0 && (!has_backlog || config_.pool_workers < config_.pool_size))
+    if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size))
         return {};
     std::size_t quick =
         terms_.prefetch == Prefetch::full && has_backlog

@@ -38,7 +38,7 @@ struct SchedulerConfig {
     // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
     bool pulled = false;
     std::size_t pool_size = 0;    // of its shared pool, if any
-    std::size_t pool_workers = 0; // how many of those workers it may use
+    std::size_t max_tasks = 0; // its share of that pool, or a receiver's workers; otherwise 0
     admission::Terms terms = {};  // until set_terms()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};

@@ -49,7 +49,7 @@ SchedulerConfig scheduler_config(
         .drains = options.drain,
         .pulled = options.inbox != nullptr,
         .pool_size = options.worker_pool ? options.worker_pool->workers : 0,
-        .pool_workers = options.workers,
+        .max_tasks = options.worker_pool || options.inbox ? options.workers : 0,
         .terms = terms,
         .poll_interval = options.poll_interval,
         .poison =

@@ -63,9 +63,6 @@ constexpr Feature batch_wait{
 constexpr Feature batch_tx{"a batch handler's Tx", [](auto& r) { return r.batches && r.writes; }};
 constexpr Feature leased_tx{
     "a handler's Tx with leases", [](auto& r) { return r.writes && lease.is_used_by(r); }};
-constexpr Feature receiver{"a receiver", [](auto& r) { return r.options.inbox != nullptr; }};
-constexpr Feature workers{
-    "workers", [](auto& r) { return r.options.workers != 1 && !r.options.worker_pool; }};
 
 constexpr Feature attempts{
     "max_attempts", [](auto& r) { return !r.table.attempt_limits().empty(); }};
@@ -132,7 +129,6 @@ constexpr auto all_rules = std::to_array<Rule>({
     {custom_claim, excludes, fair, "both choose the jobs", use_filter},
     {row_json, excludes, custom_fetch, "both replace the payload",
      "describe the query's payload column instead"},
-    {receiver, excludes, workers, "its callers run the jobs", "use max_in_flight to bound them"},
     {batch_tx, excludes, advisory,
      "each lock has its own connection, so the transaction could commit after losing some",
      "use the lease or row-lock strategy, or a handler for single jobs", server},

@@ -68,11 +68,11 @@ public:
     }
 
     // The warnings and errors, except those that other tests or the test servers' settings cause.
-    // These tests leave old jobs without workers; the drill covers stalled queues.
+    // These tests leave old jobs without workers, and choose their ids; the drill covers both.
     [[nodiscard]] std::string own_problems() const {
         const std::set<std::string> unrelated{
             "unsafe_durability", "old_transaction", "purge_lag", "connection_headroom",
-            "queue_stalled"};
+            "queue_stalled", "sequence_behind"};
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];

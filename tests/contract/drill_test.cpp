@@ -1,17 +1,19 @@
 // Creates incidents as they happen in production. In each, the first reason of Admin::explain() must
 // be the true one, and Admin::doctor() must not call the table healthy.
-#include "support/matrix.hpp"
 #include "support/private_server.hpp"
 #include "support/relay_to.hpp"
 #include "support/required.hpp"
+#include "support/workers.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
 #include <rowq/kinds.hpp>
+#include <rowq/tx.hpp>
 
 #include <fmt/format.h>
 
 #include <atomic>
+#include <future>
 #include <set>
 #include <thread>
 
@@ -20,14 +22,15 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 
 // Jobs 1 to 50 of queue "q" have been due for five hours.
-class Drill : public QueueTest {
+class Drill : public FaultTest {
 protected:
     void SetUp() override {
-        QueueTest::SetUp();
+FaultTest::SetUp();
         if (IsSkipped()) return;
         sql("ALTER TABLE jobs ADD failed_at " + of("timestamptz", "TEXT", "datetime(6)"));
         sql("ALTER TABLE jobs ADD last_error text; ALTER TABLE jobs ADD kind varchar(20)");
         insert_range(session(), 1, 50);
+if (postgres()) sql("ALTER TABLE jobs ALTER id RESTART WITH 1000000");
         sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -5 * 3600));
         use_roles({});
         worker_url = database().url();
@@ -48,6 +51,18 @@ protected:
     void use_roles(const Roles& roles) {
         table = jobs(roles).failed_at("failed_at").last_error("last_error").kind("kind");
     }
+    void keep_history() { admin().set_history({.enabled = true}); }
+    void await_records(const std::string& condition, int number) {
+        start_workers();
+        EXPECT_TRUE(eventually(3 * soon, [&] { return session().number("SELECT count(*) FROM rowq_history WHERE " + condition) >= number; }, often)) << condition;
+    }
+    void start_workers() {
+        if (workers && workers->health().state == Health::State::starting) workers->start();
+    }
+    void run_before(const std::string& verbs, const std::string& statement) {
+        sql("CREATE FUNCTION hook() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " + statement +
+            "; RETURN COALESCE(new, old); END$$; CREATE TRIGGER hook BEFORE " + verbs + " ON jobs FOR EACH ROW EXECUTE FUNCTION hook()");
+    }
     void use_one_key() {
         sql("UPDATE jobs SET account = 'a' WHERE id <= 2");
         order_by_account(database());
@@ -65,8 +80,8 @@ protected:
         const auto names = session().column(
             of("SELECT tablename FROM pg_tables WHERE schemaname = 'public'", "", "SHOW TABLES"));
         for (const auto& name : names) sql("GRANT ALL ON " + name + " TO " + user);
-        const auto start = worker_url.find("://") + 3;
-        worker_url.replace(start, worker_url.find('@') - start, user + ":p");
+        const auto name = worker_url.find("://") + 3;
+        worker_url.replace(name, worker_url.find('@') - name, user + ":p");
     }
     void raise_on(const std::string& verb) {
         sql(postgres()
@@ -91,6 +106,9 @@ protected:
         return work_with([this](const std::string& payload) {
             if (payload == "1") gate.wait();
         });
+    }
+    Subscription work_slowly() {
+        return work_with([](const std::string&) { std::this_thread::sleep_for(100ms); });
     }
     Subscription fail_all() {
         return work_with([](const std::string&) { throw std::runtime_error("SMTP is down"); });
@@ -123,8 +141,8 @@ protected:
     }
     template <class Read>
     void await_text(const Read& read, const std::string& code, const std::string& detail) {
-        if (workers && workers->health().state == Health::State::starting) workers->start();
-        std::string text;
+start_workers();
+std::string text;
         const auto matches = [&] {
             text = "\n" + read();
             const auto line = text.find("\n" + code + ":");
@@ -169,11 +187,13 @@ std::vector<Case> drill_cells(std::set<std::string> names) {
 
 class DrillOnServers : public Drill {};
 class DrillOnPostgres : public Drill {};
+class LongDrill : public Drill {};
 class DrillWithAdvisoryLocks : public Drill {};
 ROWQ_CASES(
     Drill, drill_cells({"postgres_lease", "mysql_lease", "mariadb_row_lock", "sqlite_advisory"}));
 ROWQ_CASES(DrillOnServers, drill_cells({"postgres_lease", "postgres_row_lock", "mysql_lease"}));
 ROWQ_CASES(DrillOnPostgres, drill_cells({"postgres_lease"}));
+ROWQ_CASES(LongDrill, drill_cells({"postgres_lease"}));
 ROWQ_CASES(DrillWithAdvisoryLocks, drill_cells({"postgres_advisory", "mysql_advisory"}));
 
 TEST_P(Drill, no_worker_was_deployed) { expect(1, "no_worker", "queue q"); }
@@ -256,6 +276,7 @@ TEST_P(Drill, every_job_fails) {
 }
 
 TEST_P(Drill, one_kind_fails_among_others_that_succeed) {
+keep_history();
     sql("UPDATE jobs SET kind = CASE WHEN id % 2 = 1 THEN 'mail' ELSE 'resize' END");
     work_with([](const std::string&, const Delivery& job) {
         return job.kind() == "mail" ? retry_after(1h) : ack();
@@ -498,6 +519,193 @@ TEST_P(DrillOnPostgres, a_remote_server_is_not_verified) {
         [&] { return warnings_of(Admin(remote, table), {}); }, "unverified_tls", "verify-full");
 }
 
+// The test has only one host, so it names the others in the history.
+TEST_P(Drill, one_of_three_hosts_fails_every_job) {
+    keep_history();
+    insert_range(session(), 51, 90);
+    work_with([](const std::string& payload) {
+        if (std::stoi(payload) % 3 == 1) throw std::runtime_error("no route to SMTP");
+    }).backoff(1h, 1h);
+    await_records("1 = 1", 90);
+    sql("UPDATE rowq_history SET worker = CASE WHEN outcome = 'failed' THEN 'c:1' WHEN job_id < '5' THEN 'a:1' ELSE 'b:1' END");
+    expect_reason(2, "done", "succeeded");
+    expect(1, "host_failing", "[host=c]");
+}
+
+TEST_P(DrillOnPostgres, one_process_fails_every_job_without_a_history) {
+    insert_range(session(), 51, 1'000);
+    fail_all().backoff(1h, 1h).sql({.where = "id <= 50"});
+    const auto peer = start({{"sleep_us", "100000"}});
+    expect_finding("host_failing", "SMTP is down");
+}
+
+TEST_P(LongDrill, a_job_kills_five_processes_while_others_finish) {
+    keep_history();
+    for (int i = 0; i < 5; ++i) {
+        EXPECT_FALSE(launch({{"abort_on", "1"}})->ends_well());
+        sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+    }
+    hang_in_job_1().workers(2);
+    await_records("outcome = 'succeeded'", 49);
+    expect(1, "crash_loop", "[job=1] [crashed=5 times]");
+}
+
+TEST_P(Drill, urgent_jobs_starve_a_priority_for_two_days) {
+    insert_range(session(), 51, 1'000);
+    sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -1));
+    sql("UPDATE jobs SET priority = 9, retry_after = " + instant_from_now(database(), -49 * 3600) + " WHERE id <= 5");
+    work_slowly();
+    expect_reason(1, "starved", "2 days");
+    expect_finding("priority_starved", "[priority=9]");
+}
+
+TEST_P(Drill, a_schedule_skips_every_run_behind_a_job_in_backoff) {
+    sql("DELETE FROM jobs");
+    admin().add_schedule({.name = "sync", .every = 1s, .queue = "q", .overlap = Overlap::skip});
+    fail_all().backoff(1h, 1h);
+    expect_finding("schedule_blocked", "SMTP is down");
+}
+
+TEST_P(DrillOnPostgres, an_import_leaves_the_sequence_behind) {
+    sql("UPDATE jobs SET retry_after = now() + '1 h'; SELECT setval('jobs_id_seq', 50)");
+    EXPECT_EQ(warnings_of(admin(), {}), "");
+    sql("ALTER TABLE jobs ALTER id RESTART WITH 50");
+    expect_finding("sequence_behind", "[next id=50] [largest id=50]");
+    EXPECT_EQ(session().number("SELECT count(*) FROM jobs_id_seq WHERE is_called"), 0);
+}
+
+TEST_P(DrillOnServers, a_migration_breaks_pushes) {
+    sql("DELETE FROM jobs; ALTER TABLE jobs ADD errors text, ADD tenant integer NOT NULL");
+    sql(of("ALTER TABLE jobs ALTER id TYPE integer; SELECT setval('jobs_id_seq', 2147483647)", "",
+        "ALTER TABLE jobs MODIFY id int AUTO_INCREMENT, AUTO_INCREMENT = 2147483647"));
+    expect_finding("required_column", "tenant");
+    expect_finding("ids_running_out", "2147483647");
+    create_user();
+    sql("REVOKE INSERT ON jobs FROM " + user);
+    Broker application(worker_url, options());
+    await_text([&] { return warnings_of(Admin(application, table), {}); }, "missing_privileges", "cannot push");
+}
+
+TEST_P(DrillOnServers, the_history_is_dropped) {
+    keep_history();
+    work();
+    after_startup([&] { sql("DROP TABLE rowq_history"); });
+    expect_finding("history_missing", "migrate");
+    expect_finding("history_unwritable");
+}
+
+TEST_P(DrillOnServers, a_statement_waits_for_something_other_than_a_lock) {
+    sql("DELETE FROM jobs WHERE id > 1; UPDATE jobs SET retry_after = " + instant_from_now(database(), 3600));
+    patience.max_lock_wait = 1s;
+    const auto id = other().one(of("SELECT pg_backend_pid()", "", "SELECT CONNECTION_ID()"));
+    auto update = std::async(std::launch::async, [&] { other().run("UPDATE jobs SET payload = " + of("pg_sleep(60)", "", "SLEEP(60)")); });
+    expect_finding("statement_waiting", of("PgSleep", "", "User sleep"));
+    sql(postgres() ? "SELECT pg_cancel_backend(" + id + ")" : "KILL QUERY " + id);
+}
+
+// The next ten incidents are from public reports, and were chosen without regard to the doctor's rules.
+
+// storecode.pro/logs/incident-report-queue-backlog-from-just-in-time-jobs
+TEST_P(LongDrill, a_flood_of_one_kind_delays_the_others) {
+    insert_range(session(), 51, 3'000);
+    sql("UPDATE jobs SET retry_after = now() - interval '45 min', kind = CASE WHEN id > 2990 THEN 'mail' ELSE 'export' END");
+    work_slowly();
+    expect_reason(3'000, "workers_busy");
+    expect_finding("kind_crowded_out", "[flooding kind=export]");
+}
+
+// status.aviator.co/incidents/gzz8k1n16vs7
+TEST_P(LongDrill, the_database_is_full) {
+    run_before("INSERT OR UPDATE", "RAISE disk_full USING MESSAGE = 'No space left on device'");
+    work();
+    expect(1, "claims_failing", "No space");
+}
+
+// status.rollbar.com/incidents/wcsfzbcww0vx
+// A known miss: no single statement takes long, and workers do not report how long theirs take.
+TEST_P(LongDrill, a_loaded_database_slows_every_statement_unnoticed) {
+    keep_history();
+    insert_range(session(), 51, 1'000);
+    sql("UPDATE jobs SET retry_after = now() - interval '141 s'");
+    run_before("UPDATE OR DELETE", "PERFORM pg_sleep(0.1)");
+    work().max_in_flight(2);
+    await_records("1 = 1", 20);
+    expect_reason(1'000, "jobs_ahead");
+}
+
+// github.com/etalab/transport-site/issues/4406
+TEST_P(LongDrill, hung_handlers_keep_their_workers_after_their_jobs_were_reset) {
+    work_with([this](const std::string&) { gate.wait(); }).workers(2).lease(short_lease);
+    start_workers();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
+    sql("UPDATE jobs SET locked_until = NULL");
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost, 2));
+    expect_stall(3, "workers_busy", "has been running");
+}
+
+// gitlab.com/gitlab-com/gl-infra/production/-/issues/21046
+TEST_P(LongDrill, a_dropped_index_makes_one_kind_slow) {
+    keep_history();
+    sql("UPDATE jobs SET kind = 'verify'");
+    work_with([](const std::string& payload) {
+        if (std::stoi(payload) > 35) std::this_thread::sleep_for(1s);
+    }).workers(15);
+    expect_finding("jobs_slower", "[kind=verify]");
+}
+
+// buttondown.com/blog/incident-0010
+TEST_P(LongDrill, huge_payloads_kill_every_worker) {
+    keep_history();
+    sql("UPDATE jobs SET payload = repeat('x', 5000000) WHERE id <= 3");
+    for (int i = 0; i < 4; ++i) {
+        EXPECT_FALSE(launch({{"abort_on", "1,2,3"}})->ends_well());
+        sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+    }
+    expect_finding("crash_loop", "[job=1]");
+    expect_reason(1, "crash_loop");
+}
+
+// Activepieces, post-mortem of 2026-03-19
+TEST_P(LongDrill, a_job_delays_itself_and_starts_again_for_ever) {
+    keep_history();
+    work_with([](const std::string& payload) { return payload == "1" ? snooze(10ms) : ack(); });
+    expect(1, "snooze_loop", "[job=1]");
+}
+
+// status.launchnotes.com/incidents/01J364YWJ9TXQVSV95FG1MSDE0/write-up
+TEST_P(LongDrill, a_scheduled_report_fails_half_way_and_is_sent_again) {
+    admin().add_schedule({.name = "roundup", .every = 24h * 7, .queue = "q", .payload = "report"});
+    static_cast<void>(admin().run_schedule("roundup"));
+    work_with([](const std::string& payload, const Delivery& job) {
+        return payload != "report" ? ack() : retry_after(job.attempt() < 5 ? 0h : 1h);
+    });
+    expect_finding("scheduled_job_failing", "[attempt=6]");
+    expect_reason(1'000'000, "backing_off");
+}
+
+// gitlab.com/gitlab-com/gl-infra/production/-/work_items/21190
+TEST_P(LongDrill, handlers_queue_up_for_a_row_of_the_application) {
+    sql("CREATE TABLE environments AS SELECT 0 AS deployments");
+    work_with([this](const std::string&, Tx& tx) {
+        tx.run("UPDATE environments SET deployments = deployments + 1");
+        gate.wait();
+    }).workers(3);
+    expect_reason(50, "statement_waiting", "UPDATE environments");
+    expect_finding("lock_wait", "UPDATE environments");
+}
+
+// gitlab.com/gitlab-com/gl-infra/production/-/work_items/22103
+TEST_P(LongDrill, a_kind_is_put_off_during_an_incident_and_forgotten) {
+    keep_history();
+    sql("UPDATE jobs SET kind = CASE WHEN id <= 25 THEN 'audit' ELSE 'mail' END");
+    work_with([](const std::string&, const Delivery& job) { return job.kind() == "audit" ? snooze(5min) : ack(); });
+    for (int round = 1; round <= 24; ++round) { // each stands for five minutes
+        sql("UPDATE rowq_history SET ended_us = ended_us - 300000000; UPDATE jobs SET retry_after = now()");
+        await_records("outcome = 'snoozed'", 25 * round);
+    }
+    expect(1, "snooze_loop", "[kind=audit]");
+}
+
 // A base class, so that the server outlives the fixture's database.
 struct DrillsServer {
     std::optional<PrivateServer> own_server;
@@ -526,16 +734,34 @@ TEST_P(DrillOnOwnServer, the_database_becomes_read_only) {
     set_read_only("off");
 }
 
+TEST_P(DrillOnOwnServer, commits_wait_for_a_missing_standby) {
+    if (!postgres()) return;
+    const auto require_standby = [&](const std::string& name) {
+        sql("ALTER SYSTEM SET synchronous_standby_names = '" + name + "'");
+        sql("SELECT pg_reload_conf()");
+    };
+    sql("SET synchronous_commit = local; ALTER DATABASE " + database_name() + " SET synchronous_commit = on");
+    hang_in_job_1();
+    expect_reason(2, "workers_busy");
+    require_standby("gone");
+    ASSERT_TRUE(eventually([&] { return session().one("SHOW synchronous_standby_names") == "gone"; }));
+    insert_range(session(), 51, 5'000);
+    gate.open();
+    expect(50, "statement_waiting", "SyncRep");
+    require_standby("");
+}
+
 TEST_P(Drill, waiting_for_a_full_batch_is_no_stall) {
     work_with([](std::span<const std::string>) {}).batch(100).batch_wait(1h);
     expect_reason(1, "batch_wait");
     EXPECT_EQ(warnings_of(admin(), {}), "");
 }
 
-// The backlog is old, some attempts fail, a limit is reached, and urgent jobs starve job 1.
+// The backlog is old, some attempts fail, a limit is reached, and job 1 is less urgent.
 TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
     insert_range(session(), 51, 5'000);
-    sql("UPDATE jobs SET priority = 1, retry_after = '2019-01-01 00:00:00.000000' WHERE id = 1");
+keep_history();
+sql("UPDATE jobs SET priority = 1 WHERE id = 1");
     admin().set_limit({.queue = "q", .rate = Rate{100, 1s}});
     work_with([](const std::string& payload) {
         std::this_thread::sleep_for(20ms);
@@ -546,6 +772,29 @@ TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
     workers->start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
     for (int i = 0; i < 5; ++i) EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
+TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
+    keep_history();
+    insert_range(session(), 51, 20'000);
+    const WorkerArguments busy{{"workers", "30"}, {"until", gate_file()}, {"heed_stop", "1"}, {"grace_ms", "0"}};
+    const auto killed = start(busy), replaced = start(busy);
+    ASSERT_TRUE(eventually([&] {
+        return std::ranges::count_if(admin().workers(), [](const auto& one) { return one.subscriptions.at(0).running.size() == 30; }) == 2;
+    }));
+    kill(*killed);
+    replaced->signal(SIGTERM);
+    EXPECT_TRUE(replaced->ends_well());
+    sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+    work_with([](const std::string& payload, const Delivery& job) {
+        std::this_thread::sleep_for(20ms);
+        if (payload.ends_with("13") || (payload.ends_with('7') && job.attempt() < 3)) throw std::runtime_error("bad address");
+    }).workers(4).backoff(10ms, 1s);
+    await_records("outcome = 'crashed'", 30);
+    for (int i = 1; i <= 5; ++i) {
+        await_records("outcome = 'succeeded'", 200 * i);
+        EXPECT_EQ(warnings_of(admin(), {}), "");
+    }
 }
 
 }} // namespace rowq::test

@@ -41,6 +41,35 @@ protected:
     JobFacts facts;
 };
 
+TEST_F(ExplainReasons, the_history_tells_how_a_job_without_a_row_has_ended) {
+    facts.job.reset();
+    facts.runs = {{.outcome = RunOutcome::lost}, {.ended_at = facts.now - 3h}};
+    EXPECT_EQ(first().message, "The job succeeded 3 h ago, and has left the table.");
+    facts.runs = {{.outcome = RunOutcome::deleted}};
+    EXPECT_EQ(codes(), "deleted");
+    facts.runs = {{.outcome = RunOutcome::failed}};
+    EXPECT_EQ(codes(), "missing");
+}
+
+TEST_F(ExplainReasons, repeated_crashes_are_decisive_unless_something_holds_the_job) {
+    facts.runs.resize(1, {.outcome = RunOutcome::crashed});
+    EXPECT_EQ(codes(), "ready crashed");
+    facts.runs.resize(3, {.outcome = RunOutcome::crashed});
+    EXPECT_EQ(codes(), "crash_loop ready");
+    facts.live.pauses.push_back({"q", facts.now});
+    EXPECT_EQ(codes(), "paused crash_loop");
+}
+
+TEST_F(ExplainReasons, a_job_starves_only_while_other_priorities_run_and_its_own_does_not) {
+    facts.overtaken_by = 8;
+    facts.columns.priority = 5;
+    EXPECT_EQ(codes(), "ready");
+    subscription().outcomes.succeeded_at = facts.now;
+    EXPECT_EQ(codes(), "starved");
+    facts.runs_of_queue = {{.priority = 5, .run_time = 1s}};
+    EXPECT_EQ(codes(), "ready");
+}
+
 TEST_F(ExplainReasons, lists_every_obstacle_with_the_decisive_one_first) {
     EXPECT_EQ(codes(), "ready");
     facts.ahead = {10'000, Count::Accuracy::at_least};

@@ -20,8 +20,11 @@ constexpr std::string_view as_worker = "run the doctor as the workers' user";
 constexpr std::array checks{
     Check{"table_lock", check_table_lock, as_worker},
     Check{"table", check_table, as_worker},
+    Check{"history", check_history, as_worker},
     Check{"progress", check_progress, as_worker},
     Check{"privileges", check_access, as_worker},
+    Check{"push", check_push, as_worker},
+    Check{"ids", check_ids, as_worker},
     Check{"indexes", check_indexes},
     Check{"claim_plan", check_claim_plan, as_worker},
     Check{"locked_rows", check_locked_rows, as_worker},
@@ -32,6 +35,7 @@ constexpr std::array checks{
     Check{"clock", check_clock},
     Check{"session_timeouts", check_session_timeouts},
     Check{"other_sessions", check_session_visibility},
+    Check{"statements", check_statements},
     Check{"wal", check_sqlite_wal},
     Check{"control_tables", check_control_tables},
     Check{"feature_privileges", check_feature_privileges},
@@ -39,6 +43,7 @@ constexpr std::array checks{
     Check{"workers", check_workers, as_worker},
     Check{"pauses", check_pauses, as_worker},
     Check{"schedules", check_schedules, as_worker},
+    Check{"schedules", check_scheduled_jobs, as_worker},
     Check{"waits", check_waits, as_worker},
     Check{"fifo_groups", check_fifo_groups, as_worker}};
 

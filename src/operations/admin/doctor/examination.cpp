@@ -1,6 +1,7 @@
 #include "operations/admin/doctor/examination.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "operations/admin/explain/run_rules.hpp"
 #include "operations/admin/queue_stats.hpp"
 #include "storage/db/sqlite/lock_holder.hpp"
 #include "storage/query/bind.hpp"
@@ -188,18 +189,20 @@ void Examination::add(Finding finding) {
         report_.findings.push_back(std::move(finding));
 }
 
+void Examination::add_example(Finding finding) {
+    const auto alike = std::ranges::count_if(report_.findings, [&](const Finding& other) {
+        return other.code == finding.code && other.severity == finding.severity; });
+    if (alike < sql::threshold::findings) add(std::move(finding));
+}
+
+bool Examination::has_found(std::string_view code, std::string_view fact, std::string_view value) const {
+    return std::ranges::any_of(report_.findings, [&](const Finding& one) { return one.code == code && fact_of(one.evidence, fact) == value; });
+}
+
 bool Examination::add(const sql::Probe& probe) {
     if (probe.reads_table) require_table();
     const auto result = read(probe.text());
-    for (std::size_t row = 0; row < result.rows(); ++row) {
-        Finding finding{probe.problem.code, probe.severity, probe.message};
-        for (std::size_t i = 0; i < probe.facts.size(); ++i) {
-            if (auto value = as_text(result.at(row, i)))
-                finding.evidence.emplace_back(probe.facts[i].name, std::move(*value));
-        }
-        finding.fix = as_text(result.at(row, probe.facts.size())).value_or("");
-        add(std::move(finding));
-    }
+    for (auto& finding : probe.findings(result)) add(std::move(finding));
     return result.rows() > 0;
 }
 

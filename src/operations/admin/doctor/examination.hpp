@@ -100,6 +100,10 @@ public:
     [[nodiscard]] DoctorReport finish() &&;
 
     void add(Finding finding);
+    // Adds the finding unless the report has enough with its code and severity.
+    void add_example(Finding finding);
+    // Whether the report has a finding with this code and this fact. A missing fact counts as "".
+    [[nodiscard]] bool has_found(std::string_view code, std::string_view fact, std::string_view value) const;
     // Adds a finding for each row that the probe selects, and returns whether there was one.
     bool add(const sql::Probe& probe);
     // Reports privileges that workers need and the user lacks.
@@ -175,6 +179,7 @@ void check_transport(Examination& exam);
 void check_clock(Examination& exam);
 void check_session_timeouts(Examination& exam);
 void check_session_visibility(Examination& exam);
+void check_statements(Examination& exam);
 void check_sqlite_permissions(Examination& exam);
 void check_sqlite_wal(Examination& exam);
 
@@ -185,7 +190,16 @@ void check_registration(Examination& exam);
 void check_workers(Examination& exam);
 void check_pauses(Examination& exam);
 void check_schedules(Examination& exam);
+void check_scheduled_jobs(Examination& exam);
 void check_fifo_groups(Examination& exam);
+
+// push_checks.cpp: whether a push can succeed.
+void check_push(Examination& exam);
+void check_ids(Examination& exam);
+
+// history_checks.cpp: how each host, kind and job has fared. It comes before check_progress(), which
+// adds what only heartbeats and rows show.
+void check_history(Examination& exam);
 
 // progress.cpp: whether jobs get done, whatever the cause may be.
 void check_progress(Examination& exam);
@@ -195,6 +209,9 @@ void check_waits(Examination& exam);
 
 // Without this option, a pasted command would change a job or queue of the default table.
 [[nodiscard]] std::string table_option(const Examination& exam);
+
+// Runs the test of a privilege. False if it fails for another reason, or the feature is not in use.
+[[nodiscard]] bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed);
 
 // Puts the queue first, unless it has no name because the table has no queue column.
 [[nodiscard]] Evidence about_queue(const std::string& queue, Evidence facts);

@@ -155,8 +155,7 @@ bool has_code(const Reason& reason, std::initializer_list<std::string_view> code
 }
 
 std::optional<Timestamp> time_in(const Reason& reason, std::string_view name) {
-    const auto found = std::ranges::find(reason.evidence, name, &Evidence::value_type::first);
-    return found == reason.evidence.end() ? std::nullopt : parse_timestamp(found->second);
+    return parse_timestamp(fact_of(reason.evidence, name));
 }
 
 class ProgressCheck {
@@ -190,6 +189,7 @@ public:
                  "a job has a long lease, but no worker reports that it runs the job", *lease,
                  "unless another program is running it, clear its lease with SQL"});
         check_crash_loops();
+        check_failing_processes();
         std::set<std::pair<std::string, std::optional<std::string>>> served;
         for (const auto& worker : live().workers) {
             for (const auto& one : worker.subscriptions)
@@ -201,7 +201,7 @@ public:
             check_failures(queue, pulse);
             check_run_time(pulse);
         }
-        if (!reported_.contains("jobs_failing")) check_failing_kinds();
+        for (const auto& queue : backlogs_) check_crowding(queue);
     }
 
 private:
@@ -211,9 +211,7 @@ private:
     [[nodiscard]] const LiveState& live() const { return tables_->live(); }
     [[nodiscard]] Timestamp now() const { return tables_->target().now; }
 
-    void add(Finding finding) {
-        if (++reported_[finding.code] <= sql::threshold::findings) exam_.add(std::move(finding));
-    }
+    void add(Finding finding) { exam_.add_example(std::move(finding)); }
 
     // Since when a working queue has finished a job. That is long ago if its jobs take long.
     [[nodiscard]] Timestamp horizon(const QueuePulse& pulse) const {
@@ -358,7 +356,7 @@ private:
             return !is_under_way(*reason.blocking_job, reason);
         return !has_code(
             reason, {"workers_busy", "jobs_ahead", "concurrency_limited", "worker_filter",
-                     "row_security", "deferred", "ready", "unknown"});
+                     "statement_waiting", "row_security", "deferred", "ready", "unknown"});
     }
 
     [[nodiscard]] bool is_under_way(const Id& blocker, const Reason& reason) const {
@@ -396,7 +394,7 @@ private:
 
     // Empty if the job has moved on, or waits its turn.
     [[nodiscard]] std::optional<Reason> cause_of_stall(OldestJob job) {
-        const auto found = explain(exam_.source(), job.id);
+        const auto found = explain_present(exam_.source(), job.id, exam_.options());
         const auto& reasons = found.reasons;
         const Reason& first = reasons.front();
         if (first.code == "invalid_time") return first;
@@ -416,7 +414,8 @@ private:
             return std::nullopt;
         }
         if (!waits_its_turn(job, reasons)) return first;
-        if (is_old(job) && job.due_since && !job.deferred)
+if (!is_old(job) || !job.due_since || job.deferred) return std::nullopt;
+backlogs_.insert(job.queue);
             add(
                 {"backlog", Severity::info,
                  "a queue finishes jobs, but its oldest one has waited long",
@@ -430,7 +429,7 @@ private:
         if (lease == nullptr || lease->is_lease_start || !live().available) return std::nullopt;
         for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
             if (live().running.contains(job.id.value())) continue;
-            const auto reason = explain(exam_.source(), job.id.value()).reasons.front();
+            const auto reason = explain_present(exam_.source(), job.id.value(), exam_.options()).reasons.front();
             const auto until = time_in(reason, "leased_until").value_or(now());
             if (until <= now() + max_age_) break;
             return about_queue(
@@ -440,12 +439,14 @@ private:
         return std::nullopt;
     }
 
+    // For tables without a history.
     // Such a job is hardly ever due, and each new process reports no failure.
     void check_crash_loops() {
         constexpr std::int64_t few_attempts = 3;
         if (!live().available || !tables_->target().table.records_failures()) return;
         for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
             if (job.attempt <= few_attempts || job.last_error ||
+exam_.has_found("crash_loop", "job", rowq::to_string(job.id.value())) ||
                 QueuePulse(live(), job.queue).outcomes.failures > 0 ||
                 finishes_jobs(job.queue, job.kind))
                 continue;
@@ -483,7 +484,10 @@ private:
         if (cause.code == "no_worker") {
             finding.code = cause.code;
             finding.message = "a queue has due jobs but no live worker";
-        }
+        } else if (cause.code == "starved") {
+finding.code = "priority_starved";
+finding.message = "a queue finishes urgent jobs, but never reaches those of another priority";
+}
         if (const auto running = QueuePulse(live(), job.queue).longest_running)
             std::ranges::move(about_running(*running), std::back_inserter(finding.evidence));
         exam_.add(std::move(finding));
@@ -499,17 +503,17 @@ private:
     // A failed job is not due, so the search above misses it. A few failures in a row are chance, or
     // the retries of a few bad jobs, as long as others have succeeded recently.
     void check_failures(const std::string& queue, const QueuePulse& pulse) {
-        constexpr std::size_t a_few = 3, many = 20;
-        constexpr std::chrono::minutes dead_job_age{15};
+        constexpr std::size_t a_few = 3;
+if (exam_.has_found("jobs_failing", "queue", queue)) return;
         const auto& outcomes = pulse.outcomes;
         const bool worked_recently = outcomes.succeeded_at > horizon(pulse);
         if (!outcomes.failed_job || outcomes.succeeded_at > outcomes.failed_at ||
-            (worked_recently ? outcomes.failures < many || !pulse.all_failing
+            (worked_recently ? outcomes.failures < long_failure_streak || !pulse.all_failing
                              : outcomes.failures < a_few))
             return;
         const auto job = find_job_summary(*tables_, *outcomes.failed_job);
         if (!job || (is_finished(job->state) && job->state != JobState::dead) ||
-            (job->state != JobState::retrying && now() - outcomes.failed_at > dead_job_age))
+            (job->state != JobState::retrying && now() - outcomes.failed_at > problem_memory))
             return;
         auto evidence = about_queue(
             queue, {{"failures in a row", std::to_string(outcomes.failures)},
@@ -521,36 +525,57 @@ private:
              "fix the handler or what it depends on; see \"rowq errors\" and the workers' logs"});
     }
 
-    // The successes of a queue's other kinds hide these failures from check_failures(). The short
-    // period finds a busy kind soon after it has broken, and the long one finds a rare kind.
-    void check_failing_kinds() try {
-        constexpr std::int64_t many = 20;
-        if (!live().available || !tables_->target().table.has(Role::kind)) return;
-        auto shared = require_shared_state(exam_.database(), tables_->target().table, "");
-        std::map<std::pair<std::string, std::string>, std::int64_t> failing;
-        for (const int minutes : {2, 15}) {
-            for (const auto& one : shared.run_stats(now() - std::chrono::minutes(minutes))) {
-                if (!one.kind.empty() && one.failed == one.runs && one.runs >= many)
-                    failing[{one.queue, one.kind}] = one.runs;
+    // Needs no history, and also finds one bad process among the good ones of its host.
+    void check_failing_processes() {
+        for (const auto& worker : live().workers) {
+            const auto host = worker.name.substr(0, worker.name.rfind(':'));
+            for (const auto& one : worker.subscriptions) {
+                if (!fails_alone(one) || exam_.has_found("host_failing", "host", host)) continue;
+                auto evidence = about_queue(one.queue, {{"host", host}, {"worker", worker.name}, {"failures in a row", std::to_string(one.outcomes.failures)}});
+                const auto job = find_job_summary(*tables_, one.outcomes.failed_job.value());
+                if (job && job->last_error) evidence.emplace_back("error", error_summary(*job->last_error));
+                add({"host_failing", Severity::warning, "every job fails in one process, while others of its queue succeed", evidence,
+                    "stop that process, and read its log"});
             }
         }
-        for (const auto& [name, failures] : failing)
-            add(
-                {"jobs_failing", Severity::warning,
-                 "every recent attempt at one kind of job has failed",
-                 about_queue(
-                     name.first, {{"kind", name.second}, {"failures", std::to_string(failures)}}),
-                 "fix its handler or what that depends on; see \"rowq errors\""});
-    } catch (const Error& error) {
-        if (!control::is_unavailable(error)) throw;
+    }
+
+    // Whether a peer with the same work was still succeeding at about the time of the latest failure.
+    [[nodiscard]] bool fails_alone(const WorkerSubscription& one) const {
+        const auto& own = one.outcomes;
+        if (own.failures < long_failure_streak || !own.failed_job || own.failed_at < now() - problem_memory) return false;
+        const auto succeeds = [&](const WorkerSubscription& peer) {
+            return peer.queue == one.queue && peer.kinds == one.kinds && peer.outcomes.failures == 0 &&
+                peer.outcomes.succeeded_at > std::max(own.succeeded_at.value_or(Timestamp()), own.failed_at - max_age_);
+        };
+        return std::ranges::any_of(live().workers, [&](const WorkerInfo& worker) { return std::ranges::any_of(worker.subscriptions, succeeds); });
+    }
+
+    // Whoever pushes a flood expects it to take a while. The queue's other kinds do not.
+    void check_crowding(const std::string& name) {
+        constexpr std::int64_t flood_jobs = 1'000, flood_percent = 90, delay_factor = 15;
+        if (!tables_->target().table.has(Role::kind)) return;
+        const auto& queues = exam_.stats().queues;
+        const auto queue = std::ranges::find(queues, name, &QueueStats::queue);
+        if (queue == queues.end()) return;
+        const auto due = [](const KindStats& kind) { return kind.jobs.at(JobState::due).value; };
+        const auto flood = std::ranges::max_element(queue->kinds, {}, due);
+        if (flood == queue->kinds.end() || due(*flood) < std::max(flood_jobs, queue->due.value * flood_percent / 100)) return;
+        for (const auto& kind : queue->kinds) {
+            const auto waited = now() - kind.oldest_due.value_or(now());
+            if (&kind == &*flood || waited / delay_factor <= max_age_) continue;
+            add({"kind_crowded_out", Severity::warning, "jobs wait long behind a flood of another kind",
+                about_queue(name, {{"kind", kind.kind}, {"due for", rounded_duration(waited)}, {"flooding kind", flood->kind},
+                    {"its due jobs", to_string(flood->jobs.at(JobState::due))}}),
+                "give the flooding kind a queue of its own or a less urgent priority, or add workers"});
+        }
     }
 
     // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.
     void check_run_time(const QueuePulse& pulse) {
-        constexpr int warning_factor = 60;
         const auto& running = pulse.longest_running;
         if (!running || running->job.stuck || running->job.started_at > horizon(pulse)) return;
-        const bool is_ancient = (now() - running->job.started_at) / warning_factor > max_age_;
+        const bool is_ancient = is_very_long(now() - running->job.started_at, exam_.options());
         add(
             {"long_running_job", is_ancient ? Severity::warning : Severity::info,
              "no job that has succeeded took nearly as long as this one, so its handler may hang",
@@ -563,7 +588,7 @@ private:
     std::unique_ptr<JobTables> tables_;
     std::set<std::string> slow_rates_;
     std::vector<OldestJob> unexplained_;  // of idle queues beyond the limit on findings
-    std::map<std::string, int> reported_; // by code
+    std::set<std::string> backlogs_; // the queues that move, but have old jobs
 };
 
 } // namespace

@@ -96,8 +96,12 @@ void check_session_visibility(Examination& exam) {
     if (!select) return;
     for (const auto& grant : exam.read(*select).values)
         exam.skip(
-            "lock_waits, locked_rows and old_transactions see only this user's sessions",
+            "statements, lock_waits, locked_rows and old_transactions see only this user's sessions",
             as_text(grant).value_or(""));
+}
+
+void check_statements(Examination& exam) {
+    if (const auto probe = exam.queries().statement_waits(exam.described(), exam.options(), sql::LockWaits::excluded)) exam.add(*probe);
 }
 
 void check_sqlite_permissions(Examination& exam) {

@@ -225,7 +225,7 @@ private:
                 (job.state != JobState::deferred && !is_strictly_ordered(job.queue)))
                 continue;
             if (!has_time()) return;
-            for (const auto& reason : explain(exam_.source(), job.id.value()).reasons) {
+            for (const auto& reason : explain_present(exam_.source(), job.id.value(), exam_.options()).reasons) {
                 const bool deferred = reason.code == "deferred";
                 if (!reason.blocking_job || (!deferred && reason.code != "behind_fifo_head"))
                     continue;
@@ -307,11 +307,7 @@ void check_waits(Examination& exam) {
         const auto again = WaitSurvey(exam).run();
         std::erase_if(findings, [&](const auto& one) { return !again.contains(one.first); });
     }
-    std::map<std::pair<std::string, Severity>, int> reported;
-    for (auto& [key, finding] : findings) {
-        if (++reported[{finding.code, finding.severity}] <= sql::threshold::findings)
-            exam.add(std::move(finding));
-    }
+    for (auto& [key, finding] : findings) exam.add_example(std::move(finding));
 }
 
 } // namespace rowq::detail::admin

@@ -5,6 +5,7 @@
 #include "engine/cron/schedule_store.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
+#include "operations/admin/explain/run_rules.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/claims/fifo.hpp"
 
@@ -35,18 +36,6 @@ const LiveState& require_live_state(Examination& exam) {
     return live;
 }
 
-// A user who may not read a feature's definitions counts as needing it. A test may be
-// refused for other reasons: outdated control tables, or the columns that MariaDB misses in an insert.
-bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed) try {
-    return !exam.is_permitted(needed.test) &&
-           (needed.in_use.empty() || !exam.is_permitted(needed.in_use) ||
-            exam.read(needed.in_use).rows() > 0);
-} catch (const Error& error) {
-    if (error.cause() != ErrorCause::read_only && (error.retryable() || error.sqlstate().empty()))
-        throw;
-    return false;
-}
-
 // A job that has been finished or deleted since is no problem any more.
 bool is_current(const JobTables& tables, const WorkerProblem& problem) {
     if (!problem.job) return true;
@@ -60,7 +49,7 @@ void report_worker_problems(Examination& exam) {
         Severity severity;
         const char* message;
     };
-    constexpr std::array<Meaning, 6> meanings{
+    constexpr std::array<Meaning, 7> meanings{
         {{"settlement_rejected", Severity::error,
           "the database rejects a job's outcome, so the job runs again even if it succeeded"},
          {"claim_rejected", Severity::error,
@@ -69,6 +58,7 @@ void report_worker_problems(Examination& exam) {
           "a relay's destination takes no messages, so the jobs for it wait"},
          {"limit_unenforceable", Severity::error,
           "a worker cannot enforce a limit, so it starts no job of that queue"},
+{"history_unwritable", Severity::warning, "a worker cannot write the history, so its jobs finish without a record"},
          {"limits_unreadable", Severity::warning, "a worker would ignore a new limit"},
          {"row_security", Severity::info, "a worker may not see every job"}}};
     const JobTables tables(exam.target());
@@ -146,7 +136,39 @@ bool is_strict_by_key(const LiveState& live, const std::string& queue) {
     });
 }
 
+// Skipping runs beside a job that is at work is what the schedule asks for, unless it goes on and on.
+void judge_scheduled_job(Examination& exam, const ScheduleInfo& info, const JobInfo& job) {
+    constexpr std::int64_t few_failures = 3;
+    const Timestamp now = exam.target().now;
+    const auto id = info.last_job.value();
+    Evidence evidence{{"schedule", info.schedule.name}, {"job", id}, {"state", std::string(to_string(job.state))}};
+    if (job.attempt) evidence.emplace_back("attempt", std::to_string(*job.attempt));
+    if (job.last_error) evidence.emplace_back("error", error_summary(*job.last_error));
+
+    const auto gap = std::max(now, job.due_at.value_or(now)) - info.last_run.value_or(now);
+    const bool is_delayed = sql::base_state(job.state) == JobState::scheduled;
+    const bool skips = info.schedule.overlap == Overlap::skip && info.last_skipped > info.last_run && !is_finished(job.state);
+    if (skips && (is_delayed ? gap >= exam.options().max_due_age : is_very_long(gap, exam.options())))
+        exam.add_example({"schedule_blocked", Severity::warning, "a schedule skips every run, because its last job has not finished", evidence,
+            fmt::format("see why with rowq explain{} {}; then retry or cancel that job", table_option(exam), shell_operand(id))});
+    else if (job.state == JobState::dead || job.state == JobState::expired || (job.state == JobState::retrying && job.attempt > few_failures))
+        exam.add_example({"scheduled_job_failing", Severity::warning, "the latest job of a schedule keeps failing, or has ended without success", evidence,
+            fmt::format("see rowq show{} {}; each attempt repeats what the handler does before it fails", table_option(exam), shell_operand(id))});
+}
+
 } // namespace
+
+// A user who may not read a feature's definitions counts as needing it. A test may be
+// refused for other reasons: outdated control tables, or the columns that MariaDB misses in an insert.
+bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed) try {
+    return !exam.is_permitted(needed.test) &&
+           (needed.in_use.empty() || !exam.is_permitted(needed.in_use) ||
+            exam.read(needed.in_use).rows() > 0);
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::read_only && (error.retryable() || error.sqlstate().empty()))
+        throw;
+    return false;
+}
 
 // Workers run without the control tables, so their absence is no warning.
 void check_control_tables(Examination& exam) {
@@ -269,6 +291,23 @@ void check_schedules(Examination& exam) {
                  "a schedule is due, but no process enqueues its job",
                  {{"schedule", run.name}, {"due for", age_text(-run.due_in)}},
                  "start a worker for this table, as with: rowq work --exec COMMAND"});
+    }
+}
+
+void check_scheduled_jobs(Examination& exam) {
+    constexpr std::size_t max_schedules = 1'000;
+    cron::ScheduleStore store(exam.database(), exam.described().table.name(), {});
+    if (store.locate() != control::TableAccess::readable) return; // check_schedules() says why
+    const auto schedules = store.page("", max_schedules).found;
+    if (schedules.size() == max_schedules) exam.skip("only the jobs of the first 1000 schedules were examined");
+    if (schedules.empty()) return;
+    const JobTables tables(exam.target());
+    for (const auto& stored : schedules) {
+        const auto& info = stored.info;
+        if (info.paused() || !info.last_job) continue;
+        // The table may have given the id to another job since.
+        const auto job = find_job_summary(tables, *info.last_job);
+        if (job && (job->kind.empty() || job->kind == info.schedule.kind)) judge_scheduled_job(exam, info, *job);
     }
 }
 

@@ -36,6 +36,7 @@ void add_missing(const Situation& at, Reasons& reasons) {
             at.facts.table,
             at.facts.keeps_done_jobs ? "it was deleted or purged"
                                      : "it has finished and left the table, was deleted")};
+    add_history_of_missing(at, reason);
     if (!at.facts.row_security.empty()) {
         reason.message = fmt::format(
             "This user sees no job with this id in {}, but {}.", at.facts.table,
@@ -149,7 +150,7 @@ bool add_absent(const Situation& at, Reasons& reasons) {
              {{"where", at.facts.table_filter}}});
     } else if (at.facts.result) {
         add_kept_result(at, reasons, *at.facts.result);
-    } else {
+    } else if (!add_recorded_ending(at, reasons)) {
         add_missing(at, reasons);
     }
     return true;

@@ -4,12 +4,14 @@
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/facts.hpp"
 #include "operations/admin/explain/reasons.hpp"
+#include "operations/admin/history.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/workflows.hpp"
 #include "storage/db/ofd_file_locks.hpp"
 #include "storage/db/sqlite/lock_holder.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/push/unique_keys.hpp"
+#include "storage/sql/reports/doctor.hpp"
 #include "storage/sql/reports/explain.hpp"
 #include "storage/sql/reports/job_locks.hpp"
 
@@ -183,6 +185,15 @@ public:
             facts.row_waiters = lasting_lock([&] { return find_lock(queries->waiters, facts.id); });
     }
 
+    // Fills in the statements that take long, unless a lock that is already known explains them.
+    void inspect_statements(const Target& target, JobFacts& facts) {
+        const auto probe = sql::doctor_sql(database_.kind()).statement_waits(target.table_sql(), facts.patience, sql::LockWaits::included);
+        if (!probe || facts.table_lock || facts.row_waiters) return;
+        notes_.attempt("check for waiting statements", [&] {
+            facts.waiting_statements = probe->findings(fetch_unless_locked(database_, sql::Statement(probe->text()), {}));
+        });
+    }
+
 private:
     [[nodiscard]] bool waits_for_lock(const sql::Statement& probe) try {
         database_.read(std::array{query::bind(probe, {})}, {.lock = table_lock_timeout});
@@ -323,6 +334,8 @@ public:
         // The jobs for which a FIFO group may be waiting: the one in flight, one with a dead status,
         // and the first in line. Heartbeats lag, so the one in flight may have finished.
         std::vector<Id> heads;
+        std::vector<Id> more_urgent = {}; // the due or running jobs of other priorities before it
+        bool priority_is_served = false; // a job of its own priority is running
     };
     // Reads due and delayed rows alike, because a query for due rows alone might have to pass millions
     // of delayed ones. Once a priority has only delayed rows left, the scan jumps to the next.
@@ -346,9 +359,14 @@ public:
                 }
                 due = as_integer(rows.at(row, 1)) == 1;
                 cursor.priority = rows.at(row, 2);
+                const bool runs = id && facts_.live.running.contains(*id);
+                if (as_integer(cursor.priority) == facts_.columns.priority)
+                    found.priority_is_served |= runs;
+                else if (id && (due || runs))
+                    found.more_urgent.push_back(*id);
                 if (!id || !(due || table_.strict_order())) continue;
                 if (table_.fifo() && found.heads.empty()) found.heads.push_back(*id);
-                if (table_.fifo() || !facts_.live.running.contains(*id)) ++found.ahead.value;
+                if (table_.fifo() || !runs) ++found.ahead.value;
             }
             if (found.ahead.accuracy == Count::Accuracy::exact || due || !jumps) break;
         }
@@ -440,11 +458,13 @@ private:
     TableSpec table_; // with the workers' FIFO order, or limited to the job's key
 };
 
+enum class PastRuns : std::uint8_t { read, ignored };
+
 // Runs only the checks that matter for the job's state.
 class FactGatherer {
 public:
-    FactGatherer(const Source& source, JobFacts& facts, ExplainNotes& notes)
-        : source_(source),
+    FactGatherer(const Source& source, PastRuns past_runs, JobFacts& facts, ExplainNotes& notes)
+        : source_(source), past_runs_(past_runs),
           database_(source.database()),
           facts_(facts),
           notes_(notes),
@@ -458,10 +478,14 @@ private:
     void describe_table(const Target& target);
     void read_row(const JobTables& tables);
     void read_workflow(const JobTables& tables);
+void read_past_runs(const Target& target);
+void read_runs_of_queue(const Target& target);
+void look_for_overtaking(const JobTables& tables, const QueuePosition::Scan& scan);
     void look_for_invalid_id(const Target& target);
     void find_earlier_jobs(const JobTables& tables);
 
     const Source& source_;
+const PastRuns past_runs_;
     const std::shared_ptr<db::Database> database_;
     JobFacts& facts_;
     ExplainNotes& notes_;
@@ -499,6 +523,7 @@ void FactGatherer::inspect_readable_table() {
         facts_.id = std::move(*id);
         read_row(tables);
         notes_.attempt("read the job's result and waits", [&] { read_workflow(tables); });
+if (past_runs_ == PastRuns::read) notes_.attempt("read the history", [&] { read_past_runs(target); });
     }
     if (!facts_.job) facts_.row_security = own_row_security(target);
     if (!facts_.job) return look_for_invalid_id(target);
@@ -516,6 +541,7 @@ void FactGatherer::inspect_readable_table() {
     if (facts_.strategy == ClaimStrategy::row_lock &&
         (state == JobState::running || facts_.row_lock))
         locks_.inspect_waiters(target, facts_);
+locks_.inspect_statements(target, facts_);
     if (state == JobState::due && facts_.live.available)
         notes_.attempt("check the limits", [&] {
             facts_.limits = reached_limits(
@@ -556,7 +582,7 @@ void FactGatherer::read_row(const JobTables& tables) {
         .status = table.has(Role::status) ? as_text(row.at(0, 2)).value_or("NULL") : "",
         .leased_until = table.time(Role::locked_until).decode(row.at(0, 3)),
         .lock_key = as_text(row.at(0, 4)),
-        .partition_key = row.at(0, 5)};
+        .partition_key = row.at(0, 5), .priority = as_integer(row.at(0, 6))};
     if (!table.has(Role::unique_key)) return;
     const auto select = sql::select_awaited_job(target.table_sql());
     const auto awaited = fetch_unless_locked(target.database, select, {.id = facts_.id});
@@ -588,6 +614,30 @@ void FactGatherer::read_workflow(const JobTables& tables) {
     if (state == JobState::waiting && facts_.waits->empty()) read_row(tables); // it may have woken
 }
 
+void FactGatherer::read_past_runs(const Target& target) {
+    auto page = sample_history(target, {.job = facts_.id}, runs_per_subject);
+    facts_.runs = std::move(page.runs);
+    facts_.history_since = page.oldest;
+    if (facts_.job && !facts_.runs.empty() && is_failure(facts_.runs.front().outcome)) read_runs_of_queue(target);
+}
+
+void FactGatherer::read_runs_of_queue(const Target& target) {
+    constexpr std::size_t max_runs = 2'000;
+    if (!facts_.runs_of_queue.empty()) return;
+    facts_.runs_of_queue = sample_history(target, {.queue = facts_.job.value().queue, .since = facts_.now - problem_memory}, max_runs).runs;
+}
+
+// Looks at the last of the urgent jobs, because the first ones may have finished since the scan.
+void FactGatherer::look_for_overtaking(const JobTables& tables, const QueuePosition::Scan& scan) {
+    const JobInfo& job = facts_.job.value();
+    if (job.state != JobState::due || !job.due_at || scan.more_urgent.empty() || scan.priority_is_served ||
+        !is_very_long(facts_.now - *job.due_at, facts_.patience)) return;
+    const auto urgent = find_job_summary(tables, scan.more_urgent.back());
+    if (!urgent || urgent->due_at <= job.due_at) return;
+    read_runs_of_queue(tables.target());
+    facts_.overtaken_by = urgent->id;
+}
+
 void FactGatherer::look_for_invalid_id(const Target& target) {
     const auto statement = sql::select_mistyped_id(target.table_sql());
     if (!statement) return;
@@ -611,12 +661,25 @@ void FactGatherer::find_earlier_jobs(const JobTables& tables) {
     const auto scan = position.scan();
     facts_.ahead = scan.ahead;
     facts_.keys_take_turns = position.within_key();
+if (!has_groups(position.order())) look_for_overtaking(tables, scan);
     for (const auto& id : scan.heads) {
         auto head = find_job_summary(tables, id);
         if (!head || head->state == JobState::done) continue;
         facts_.fifo_head = FifoHead{std::move(*head), position.group(), position.order()};
         return;
     }
+}
+
+Explanation gather_and_decide(const Source& source, const Id& id, const DoctorOptions& patience, PastRuns past_runs) {
+    JobFacts facts{.id = id, .table = source.described().name(), .dead_letter = source.options().dead_letter, .patience = patience};
+    ExplainNotes notes;
+    try {
+        FactGatherer(source, past_runs, facts, notes).gather();
+    } catch (const Error& error) {
+        throw error.at(facts.table, "");
+    }
+    auto reasons = decide_reasons(facts);
+    return {std::move(facts.job), std::move(reasons), notes.take()};
 }
 
 } // namespace
@@ -632,17 +695,21 @@ std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     return std::nullopt;
 }
 
+RunPage sample_history(const Target& target, RunFilter filter, std::size_t limit) try {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    return read_history(target, {.filter = std::move(filter), .limit = limit, .with_contents = false,
+        .progress = [&](Timestamp) { return std::chrono::steady_clock::now() < deadline; }});
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+    return {};
+}
+
 Explanation explain(const Source& source, const Id& id) {
-    JobFacts facts{
-        .id = id, .table = source.described().name(), .dead_letter = source.options().dead_letter};
-    ExplainNotes notes;
-    try {
-        FactGatherer(source, facts, notes).gather();
-    } catch (const Error& error) {
-        throw error.at(facts.table, "");
-    }
-    auto reasons = decide_reasons(facts);
-    return {std::move(facts.job), std::move(reasons), notes.take()};
+    return gather_and_decide(source, id, {}, PastRuns::read);
+}
+
+Explanation explain_present(const Source& source, const Id& id, const DoctorOptions& patience) {
+    return gather_and_decide(source, id, patience, PastRuns::ignored);
 }
 
 } // namespace rowq::detail::admin

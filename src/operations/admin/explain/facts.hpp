@@ -1,6 +1,7 @@
 // What Admin::explain() has found out about a job, before it decides on the reasons.
 #pragma once
 
+#include "operations/admin/explain/run_rules.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/limits.hpp"
 
@@ -45,6 +46,7 @@ struct ClaimColumns {
     std::optional<Timestamp> leased_until = {};
     std::optional<std::string> lock_key = {};
     Value partition_key = {};
+    std::optional<std::int64_t> priority = {};
 };
 
 // The job that precedes another in its FIFO group.
@@ -65,6 +67,7 @@ struct JobFacts {
     bool has_dead_state = false;
     bool key_is_per_job = false; // the lock key contains the id
     Timestamp now = {};
+    DoctorOptions patience = {};
 
     // The row.
     bool unreadable = false;     // `table_lock` blocks readers, so nothing else is known
@@ -85,6 +88,12 @@ struct JobFacts {
     std::optional<HeldLock> claim_lock = {}; // the file lock that replaces a row lock on SQLite
     std::optional<HeldLock> key_lock = {};
     std::optional<HeldLock> row_waiters = {}; // row-lock strategy: sessions that wait for the row
+    std::vector<Finding> waiting_statements = {}; // see DoctorSql::statement_waits()
+
+    // The history, if there is one.
+    Runs runs = {};
+    Runs runs_of_queue = {}; // the recent ones; read only if the job has failed or is overtaken
+    std::optional<Timestamp> history_since = {};
 
     // The job's workflow.
     std::optional<JobResult> result = {};           // without its value
@@ -99,6 +108,8 @@ struct JobFacts {
     std::optional<FifoHead> fifo_head = {};
     std::optional<std::string> awaited_key = {}; // the unique key of a deferred job
     std::optional<Id> awaited_job = {};          // the job that holds it
+    // A newer and more urgent job, if this one has waited very long and none of its priority is running.
+    std::optional<Id> overtaken_by = {};
     Count ahead = {};
     bool keys_take_turns = false; // `ahead` counts only the jobs with the same partition key
 };

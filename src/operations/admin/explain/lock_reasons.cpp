@@ -95,7 +95,34 @@ void add_lease(
               {"worker_is_live", known ? (live ? "yes" : "no") : ""}})});
 }
 
+// The statement of the session that has locked the job's row, if that is itself waiting.
+const Finding* wait_of_holder(const Situation& at) {
+    const auto& lock = at.facts.row_lock;
+    if (!lock || lock->holders.empty()) return nullptr;
+    for (const auto& wait : at.facts.waiting_statements) {
+        if (fact_of(wait.evidence, "session") == lock->holders.front().session) return &wait;
+    }
+    return nullptr;
+}
+
 } // namespace
+
+// The row's lock is then only a symptom, and ending its holder would not help.
+void add_waiting_holder(const Situation& at, Reasons& reasons) {
+    const auto* wait = wait_of_holder(at);
+    if (wait == nullptr) return;
+    reasons.push_back(as_reason(*wait));
+    reasons.back().message = fmt::format("The statement that has the job's row does not finish. The server reports: {}.", fact_of(wait->evidence, "server reports"));
+}
+
+// Only PostgreSQL tells rowq's sessions from others.
+void add_waiting_worker(const Situation& at, Reasons& reasons) {
+    if (wait_of_holder(at) != nullptr) return;
+    for (const auto& wait : at.facts.waiting_statements) {
+        if (const auto client = fact_of(wait.evidence, "application"); client.empty() || client == "rowq")
+            return reasons.push_back(as_reason(wait));
+    }
+}
 
 bool add_in_flight(const Situation& at, Reasons& reasons) {
     const auto* running = at.heartbeat_of(at.facts.id);
@@ -176,7 +203,7 @@ void add_table_locks(const Situation& at, Reasons& reasons) {
 
 void add_row_lock(const Situation& at, Reasons& reasons) {
     const auto& lock = at.facts.row_lock;
-    if (!lock) return;
+    if (!lock || wait_of_holder(at) != nullptr) return;
     // Only PostgreSQL tells rowq's sessions from others, and a heartbeat lags behind the claim.
     const bool may_be_worker =
         at.facts.strategy == ClaimStrategy::row_lock &&

@@ -8,16 +8,20 @@
 
 namespace rowq::detail::admin {
 
-std::vector<Reason> decide_reasons(const JobFacts& facts) {
-    Situation at(facts);
+namespace {
+
+Reasons present_reasons(Situation at) {
+    const JobFacts& facts = at.facts;
     Reasons reasons;
     if (add_absent(at, reasons) || add_finished(at, reasons)) return reasons;
     add_cancel_request(at, reasons);
     add_rejections(at, reasons);
     add_self_deadlock(at, reasons);
+add_waiting_holder(at, reasons);
     if (add_in_flight(at, reasons) || add_excluded(at, reasons)) {
         add_table_locks(at, reasons);
         add_read_only(at, reasons);
+add_waiting_worker(at, reasons);
         return reasons;
     }
     add_missed_deadline(at, reasons);
@@ -35,10 +39,12 @@ std::vector<Reason> decide_reasons(const JobFacts& facts) {
     add_key_lock(at, reasons);
     if (!head_is_due) add_fifo_head(at, reasons);
     for (const auto& reached : facts.limits) add_limit(at, reasons, reached);
+if (at.job().state == JobState::due) add_waiting_worker(at, reasons);
     add_no_worker(at, reasons);
     add_unresponsive_workers(at, reasons);
     // What unresponsive workers last reported may be out of date, so no later reason relies on it.
     std::erase_if(at.subscribers, [](const Subscriber& one) { return one.process->unresponsive; });
+add_starvation(at, reasons);
     if (at.job().state == JobState::due) add_no_free_worker(at, reasons);
     add_worker_filter(at, reasons);
     add_row_security(at, reasons);
@@ -47,6 +53,15 @@ std::vector<Reason> decide_reasons(const JobFacts& facts) {
     if (head_is_due) add_fifo_head(at, reasons);
     add_jobs_ahead(at, reasons);
     if (reasons.empty()) add_ready(at, reasons);
+    return reasons;
+}
+
+} // namespace
+
+std::vector<Reason> decide_reasons(const JobFacts& facts) {
+    const Situation at(facts);
+    auto reasons = present_reasons(at);
+    add_past_runs(at, reasons);
     return reasons;
 }
 

@@ -49,7 +49,16 @@ bool add_finished(const Situation& at, Reasons& reasons);
 bool add_excluded(const Situation& at, Reasons& reasons);
 void add_recorded_decode_error(const Situation& at, Reasons& reasons);
 
+// In history_reasons.cpp.
+[[nodiscard]] Reason as_reason(Finding finding); // for the rules that the doctor has too
+bool add_recorded_ending(const Situation& at, Reasons& reasons);
+void add_history_of_missing(const Situation& at, Reason& missing);
+void add_past_runs(const Situation& at, Reasons& reasons); // after all other rules
+void add_starvation(const Situation& at, Reasons& reasons);
+
 // In lock_reasons.cpp.
+void add_waiting_holder(const Situation& at, Reasons& reasons);
+void add_waiting_worker(const Situation& at, Reasons& reasons);
 bool add_in_flight(const Situation& at, Reasons& reasons);
 void add_self_deadlock(const Situation& at, Reasons& reasons);
 void add_table_locks(const Situation& at, Reasons& reasons);

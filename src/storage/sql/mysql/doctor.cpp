@@ -305,6 +305,28 @@ public:
         return {mysql_public_write_access(t)};
     }
 
+    // The state does not show a wait for a row lock, so such a statement is always included.
+    std::optional<Probe> statement_waits(const TableSql& t, const DoctorOptions& options, LockWaits locks) const override {
+        return statement_wait_probe(
+            {{"session", "p.id"}, {"running for", "CONCAT(p.time, ' s')"}, {"server reports", "p.state"}, {"query", query_start("p.info")}},
+            "'check for locks, triggers, a full disk and missing replicas; the manual of the server explains each thread state'",
+            fmt::format("information_schema.processlist p WHERE {} AND ({} OR p.state NOT LIKE 'Waiting for %lock')"
+                " AND (p.db = {} AND p.info LIKE 'COMMIT%' OR {} AND (LEFT(TRIM(p.info), 6) IN ('INSERT', 'UPDATE', 'DELETE')"
+                " OR p.info LIKE '%FOR UPDATE%')) ORDER BY p.time DESC",
+                lasts("p.time", options.max_lock_wait), locks == LockWaits::included, schema_of(t), session_uses_table(t, "p")));
+    }
+
+    // InnoDB keeps its counter ahead of the rows, but MySQL may report a value that is a day old.
+    std::vector<Probe> id_probes(const TableSql& t, const std::string&) const override {
+        const auto type = lower(t.find(Role::id)->type);
+        const unsigned bits = type.starts_with("tiny") ? 8 : type.starts_with("small") ? 16 : type.starts_with("medium") ? 24 : 32;
+        if (type.starts_with("big")) return {};
+        const auto limit = (std::uint64_t{1} << (type.find("unsigned") == type.npos ? bits - 1 : bits)) - 1;
+        return {id_headroom_probe(literal(fmt::format("while workers can wait: ALTER TABLE {} MODIFY {} bigint NOT NULL AUTO_INCREMENT", t.name, t.id)),
+            fmt::format("(SELECT GREATEST(COALESCE(auto_increment, 1), (SELECT COALESCE(MAX({}), 0) + 1 FROM {})) AS rowq_next,"
+                " {} AS rowq_limit FROM information_schema.tables WHERE {}) AS rowq_counter", t.id, t.name, limit, is_job_table(t)))};
+    }
+
     // Only a locking read could tell which rows are locked, so this looks at whole transactions.
     std::optional<Probe> locked_rows(
         const TableSql& t, const std::string&, std::int64_t in_flight,

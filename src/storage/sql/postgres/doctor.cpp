@@ -45,7 +45,7 @@ std::vector<Probe::Fact> with_session(std::vector<Probe::Fact> facts, const std:
         facts.end(), {{prefix + "pid", "s.pid"},
                       {prefix + "user", "CAST(s.usename AS text)"},
                       {prefix + "application", "NULLIF(s.application_name, '')"},
-                      {prefix + "state", "s.state"},
+                      {prefix + "state", "s.state"},{prefix + "waits for", "NULLIF(s.wait_event_type, 'Client') || ': ' || s.wait_event"},
                       {prefix + "transaction age", age_of("s.xact_start")},
                       {prefix + "query", query_of("s")}});
     return facts;
@@ -147,11 +147,12 @@ Probe pg_default_isolation() {
                 " AND reset_val IN ('repeatable read', 'serializable')"};
 }
 
-// A session that waits for a row of the table holds a lock on the table itself.
+// A session that waits for a row of the table holds a lock on the table itself. A handler's transaction
+// may hold none, but occupies a worker while it waits.
 Probe pg_lock_wait(const TableSql& t, const DoctorOptions& options) {
     return {
         .problem = problems::lock_wait,
-        .message = "a session that uses the table is waiting for another session's lock",
+        .message = "a session of rowq, or one that uses the table, is waiting for another session's lock",
         .facts = with_session(
             {{"pid", "w.pid"},
              {"waiting for", age_of("w.query_start")},
@@ -161,8 +162,9 @@ Probe pg_lock_wait(const TableSql& t, const DoctorOptions& options) {
         .fix = end_session,
         .from = fmt::format(
             "(SELECT *, (pg_blocking_pids(pid))[1] AS blocker FROM pg_stat_activity"
-            " WHERE wait_event_type = 'Lock' AND {} AND pid IN (SELECT pid FROM pg_locks"
-            " WHERE database = {} AND relation = {}) OFFSET 0) AS w"
+            " WHERE wait_event_type = 'Lock' AND {} AND datname = current_database()"
+" AND (application_name = 'rowq' OR pid IN (SELECT pid FROM pg_locks"
+            " WHERE database = {} AND relation = {})) OFFSET 0) AS w"
             " LEFT JOIN pg_stat_activity s ON s.pid = w.blocker"
             " WHERE w.blocker IS NOT NULL ORDER BY w.query_start",
             older_than("query_start", options.max_lock_wait), this_database, any_relation(t))};
@@ -392,6 +394,52 @@ public:
     std::optional<Probe> locked_rows(
         const TableSql& t, const std::string& queue, std::int64_t in_flight,
         const DoctorOptions& options) const override;
+
+    // A handler's own queries may take long, so a statement must be a commit or name one of rowq's tables.
+    std::optional<Probe> statement_waits(const TableSql& t, const DoctorOptions& options, LockWaits locks) const override {
+        constexpr const char* sessions = R"(pg_stat_activity s
+            WHERE datname = current_database() AND state = 'active' AND pid <> pg_backend_pid() AND {is_old}
+              AND (application_name = 'rowq' AND (backend_xid IS NOT NULL OR wait_event_type = 'Lock')
+                   OR pid IN (SELECT pid FROM pg_locks WHERE relation = {table} AND mode = 'RowExclusiveLock'))
+              AND CASE WHEN wait_event_type = 'Lock' THEN {with_locks}
+                       ELSE query ~* '^commit|rowq_' OR strpos(query, {name}) > 0 END
+            ORDER BY query_start)";
+        return statement_wait_probe(
+            {{"session", "pid"}, {"application", "NULLIF(application_name, '')"}, {"running for", age_of("query_start")},
+             {"server reports", "COALESCE(wait_event_type || ': ' || wait_event, 'no wait, so it is computing')"},
+             {"blocked by", "NULLIF(array_to_string(pg_blocking_pids(pid), ', '), '')"}, {"query", query_of("s")}},
+            "CASE WHEN wait_event = 'SyncRep' THEN 'bring back the synchronous standby, or change synchronous_standby_names'"
+            " WHEN wait_event_type = 'Lock' THEN 'end the transaction that blocks it'"
+            " WHEN wait_event_type = 'IO' THEN 'check the disk of the server'"
+            " ELSE 'check the triggers of the table and the load of the server; its manual explains each wait event' END",
+            fmt::format(fmt::runtime(sessions), fmt::arg("is_old", older_than("query_start", options.max_lock_wait)),
+                fmt::arg("table", any_relation(t)), fmt::arg("with_locks", locks == LockWaits::included), fmt::arg("name", literal(t.table.relation()))));
+    }
+
+    // An identity column needs no privilege on its sequence.
+    std::optional<std::string> id_sequence(const TableSql& t) const override {
+        return fmt::format("SELECT name, CAST(attidentity <> '' OR has_sequence_privilege(name, 'USAGE, UPDATE') AS integer)"
+            " FROM pg_attribute, pg_get_serial_sequence({0}, {1}) AS name WHERE attrelid = to_regclass({0}) AND attname = {1}",
+            literal(t.name), literal(t.table.column(Role::id)));
+    }
+
+    // A sequence is read as it is now, and the rows as they were before, so a concurrent push does no harm.
+    std::vector<Probe> id_probes(const TableSql& t, const std::string& sequence) const override {
+        if (sequence.empty()) return {};
+        const auto& type = t.find(Role::id)->type;
+        const std::int64_t type_limit = type == "smallint" ? INT16_MAX : type == "integer" ? INT32_MAX : INT64_MAX;
+        const auto state = fmt::format(
+            "(SELECT CAST(last_value AS numeric) + CASE WHEN is_called THEN seqincrement ELSE 0 END AS rowq_next,"
+            " least(seqmax, {}) AS rowq_limit FROM {}, pg_sequence WHERE seqrelid = to_regclass({})"
+            " AND seqincrement > 0 AND NOT seqcycle) AS rowq_sequence", type_limit, sequence, literal(sequence));
+        const auto largest = fmt::format("(SELECT max({}) FROM {})", t.id, t.name);
+        return {id_headroom_probe(literal(fmt::format("while workers can wait: ALTER TABLE {} ALTER {} TYPE bigint; ALTER SEQUENCE {} AS bigint NO MAXVALUE", t.name, t.id, sequence)), state),
+            {.problem = {.check = "ids", .code = "sequence_behind"}, .severity = Severity::error,
+             .message = "the id sequence is behind the rows, as after an import, so pushes fail or new jobs sort before older ones",
+             .facts = {{"next id", "CAST(rowq_next AS text)"}, {"largest id", largest}},
+             .fix = literal(fmt::format("SELECT setval({}, {})", literal(sequence), largest)),
+             .from = state + " WHERE rowq_next <= " + largest, .reads_table = true}};
+    }
 
     // Planning takes the statement's table lock. A standby accepts EXPLAIN for any statement.
     std::vector<std::string> table_lock_tests(const TableSql& t) const override {

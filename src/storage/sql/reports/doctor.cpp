@@ -1,5 +1,6 @@
 #include "storage/sql/reports/doctor.hpp"
 
+#include "foundation/base/value_conversions.hpp"
 #include "storage/sql/control/schedules.hpp"
 #include "storage/sql/push/unique_keys.hpp"
 
@@ -13,6 +14,34 @@ std::string Probe::text() const {
     std::string select = "SELECT ";
     for (const auto& fact : facts) select += fact.expression + ", ";
     return select + fix + " FROM " + from + " LIMIT " + std::to_string(threshold::findings);
+}
+
+std::vector<Finding> Probe::findings(const db::Result& rows) const {
+    std::vector<Finding> all;
+    for (std::size_t row = 0; row < rows.rows(); ++row) {
+        Finding finding{problem.code, severity, message};
+        for (std::size_t i = 0; i < facts.size(); ++i) {
+            if (auto value = as_text(rows.at(row, i))) finding.evidence.emplace_back(facts[i].name, std::move(*value));
+        }
+        finding.fix = as_text(rows.at(row, facts.size())).value_or("");
+        all.push_back(std::move(finding));
+    }
+    return all;
+}
+
+Probe statement_wait_probe(std::vector<Probe::Fact> facts, std::string fix, std::string from) {
+    return {.problem = {.check = "statements", .code = "statement_waiting"},
+        .message = "a write or commit does not finish, which can hold up pushes and workers",
+        .facts = std::move(facts), .fix = std::move(fix), .from = std::move(from)};
+}
+
+Probe id_headroom_probe(std::string fix, const std::string& from) {
+    return {.problem = {.check = "ids", .code = "ids_running_out"},
+        .message = "few or no ids are left, and without one every push fails",
+        .facts = {{"next id", "CONCAT(rowq_next)"}, {"largest possible id", "CONCAT(rowq_limit)"}},
+        .fix = std::move(fix),
+        .from = from + " WHERE rowq_next > rowq_limit * 0.01 * " + std::to_string(threshold::used_ids_percent),
+        .reads_table = true};
 }
 
 Probe connection_headroom_probe(std::string fix, std::string from) {
@@ -53,6 +82,11 @@ std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t)
             ? "EXPLAIN SELECT 1 FROM " + t.name + " WHERE false FOR UPDATE"
             : "EXPLAIN UPDATE " + t.name + " SET " + t.id + " = " + t.id + " WHERE false",
         "EXPLAIN DELETE FROM " + t.name + " WHERE false"};
+}
+
+std::string insert_privilege_test(const TableSql& t) {
+    const auto payload = t.column(Role::payload);
+    return "EXPLAIN INSERT INTO " + t.name + " (" + payload + ") SELECT " + payload + " FROM " + t.name + " WHERE false";
 }
 
 std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const ControlSql& control) {

@@ -42,6 +42,8 @@ inline constexpr std::int64_t bloat_bytes = 32 << 20;
 inline constexpr int multixact_waiters = 3;
 // Leaves room for a deployment, during which old and new workers are both connected.
 inline constexpr int connection_percent = 80;
+// Widening an id column rewrites the table, which has to be planned.
+inline constexpr int used_ids_percent = 90;
 // 16 times the size at which SQLite normally checkpoints and reuses its log.
 inline constexpr std::int64_t sqlite_wal_bytes = 64 << 20;
 
@@ -87,7 +89,17 @@ struct Probe {
 
     // Selects the facts, then the fix.
     [[nodiscard]] std::string text() const;
+    // One finding for each row that text() has selected.
+    [[nodiscard]] std::vector<Finding> findings(const db::Result& rows) const;
 };
+
+// The doctor has probes of its own for locks, which name the blocker.
+enum class LockWaits : std::uint8_t { included, excluded };
+
+// `facts` must include "session" and "server reports".
+[[nodiscard]] Probe statement_wait_probe(std::vector<Probe::Fact> facts, std::string fix, std::string from);
+// `from` yields rowq_next and rowq_limit: the next id, and the largest possible one.
+[[nodiscard]] Probe id_headroom_probe(std::string fix, const std::string& from);
 
 // `from` yields rowq_name, rowq_limit and rowq_used for each connection limit that is nearly reached.
 [[nodiscard]] Probe connection_headroom_probe(std::string fix, std::string from);
@@ -124,6 +136,16 @@ public:
     // The checks of where the tables are and who may write them, which also follow their creation.
     // They read only the catalog.
     [[nodiscard]] virtual std::vector<Probe> setup_probes(const TableSql&) const { return {}; }
+
+    // Finds the writes and commits that have taken max_lock_wait, with what the server says they are
+    // doing. Empty if the database does not say.
+    [[nodiscard]] virtual std::optional<Probe> statement_waits(const TableSql&, const DoctorOptions&, LockWaits) const { return {}; }
+
+    // Selects the quoted name of the sequence behind the id column, or NULL, and whether the user
+    // may draw from it (0 or 1). Empty if the table itself counts its ids.
+    [[nodiscard]] virtual std::optional<std::string> id_sequence(const TableSql&) const { return {}; }
+    // The checks of the next generated id. They use none up. `t` needs its catalog.
+    [[nodiscard]] virtual std::vector<Probe> id_probes(const TableSql&, const std::string& /*sequence*/) const { return {}; }
 
     // Finds many rows at the head of `queue` that are locked for longer than max_lock_wait, not
     // counting `in_flight` rows. Takes no row locks. Empty if the database has no row locks.
@@ -167,6 +189,9 @@ public:
 
 // Statements without effect that all fail if the user may neither update nor delete jobs.
 [[nodiscard]] std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t);
+
+// A statement without effect that fails if the user may not insert jobs. Needs a payload column.
+[[nodiscard]] std::string insert_privilege_test(const TableSql& t);
 
 // A privilege that workers need for a feature.
 struct FeaturePrivilege {

@@ -10,7 +10,7 @@ namespace rowq::detail::sql {
 
 // Selects what decides whether claims see the row Parameter::id, even if it fails the table's
 // `where`. Columns: passes the `where` (0 or 1), queue, status, locked_until, lock key, partition
-// key. Each is NULL if the table has no such column.
+// key, priority. Each is NULL if the table has no such column.
 [[nodiscard]] Statement select_claim_columns(const TableSql& t);
 
 // Selects the id of a row that stores the text Parameter::lock as its id, as text or as a blob.

@@ -1,0 +1,126 @@
+// Chooses the records that RunRules judges. On a busy table, the newest records cover only seconds, and
+// miss the rare kinds and the jobs that crash once per lease. So the newest records of each bad outcome
+// name further subjects, and each subject's own records are then read through an index.
+#include "operations/admin/doctor/examination.hpp"
+#include "operations/admin/explain/explain.hpp"
+#include "operations/admin/explain/run_rules.hpp"
+#include "operations/admin/history.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+class HistoryCheck {
+public:
+    explicit HistoryCheck(Examination& exam) : exam_(exam) {}
+
+    void run() {
+        using enum RunOutcome;
+        const auto newest = read({.since = since_}, newest_records);
+        if (newest.empty()) return;
+        for (auto& finding : rules_.judge_hosts(newest)) {
+            bad_hosts_.insert(fact_of(finding.evidence, "host"));
+            exam_.add_example(std::move(finding));
+        }
+        const auto crashes = with_outcome(crashed);
+        report(rules_.judge_crashes(crashes));
+        check_jobs(crashes);
+        for (const auto outcome : {interrupted, snoozed}) check_jobs(with_outcome(outcome));
+        for (const auto outcome : {failed, dead}) check_kinds(with_outcome(outcome));
+        check_kinds(newest);
+    }
+
+private:
+    static constexpr std::size_t newest_records = 5'000, records_per_outcome = 1'000;
+    static constexpr std::size_t jobs_per_outcome = 20, max_kinds = 200;
+    static constexpr std::chrono::seconds max_time{10};
+
+    [[nodiscard]] Runs read(RunFilter filter, std::size_t limit = runs_per_subject) {
+        if (std::chrono::steady_clock::now() < deadline_) return sample_history(tables_.target(), std::move(filter), limit).runs;
+        exam_.skip("reading the history took too long, so only some kinds and jobs were examined");
+        return {};
+    }
+
+    [[nodiscard]] Runs with_outcome(RunOutcome outcome) {
+        return read({.outcomes = {outcome}, .since = since_}, records_per_outcome);
+    }
+
+    bool report(const std::optional<Finding>& finding) {
+        if (finding) exam_.add_example(*finding);
+        return finding.has_value();
+    }
+
+    // An old problem still matters while its job is going to run again.
+    [[nodiscard]] bool still_matters(const RunRecord& latest) const {
+        if (latest.outcome == RunOutcome::dead) return latest.ended_at > rules_.now - problem_memory;
+        const auto job = find_job_summary(tables_, latest.job);
+        return job && !is_finished(job->state);
+    }
+
+    // The most frequent jobs come first: a crash's bystanders have no more records than its cause.
+    void check_jobs(const Runs& sample) {
+        std::map<Id, int> counts;
+        std::vector<Id> jobs;
+        for (const auto& run : sample) {
+            if (++counts[run.job] == 1) jobs.push_back(run.job);
+        }
+        std::ranges::stable_sort(jobs, std::greater(), [&](const Id& job) { return counts.at(job); });
+        jobs.resize(std::min(jobs.size(), jobs_per_outcome));
+        for (const auto& job : jobs) {
+            const auto runs = read({.job = job});
+            if (const auto finding = rules_.judge_job(runs); finding && still_matters(runs.front())) report(finding);
+        }
+    }
+
+    void check_kinds(const Runs& sample) {
+        for (const auto& run : sample) {
+            if (!kinds_.emplace(run.queue, run.kind).second) continue;
+            if (kinds_.size() > max_kinds) return exam_.skip("more queues and kinds have run than can be examined quickly, so only some were");
+            check_kind({.queue = run.queue, .kind = run.kind});
+        }
+    }
+
+    void check_kind(RunFilter kind) {
+        using namespace std::chrono_literals;
+        auto runs = read(kind);
+        std::erase_if(runs, [&](const RunRecord& run) { return bad_hosts_.contains(run.host()); });
+        if (const auto finding = rules_.judge_failures(runs)) {
+            const auto latest = std::ranges::find_if(runs, is_failure, &RunRecord::outcome);
+            if (still_matters(*latest)) report(finding);
+        }
+        if (!rules_.may_be_slow(runs) || report(rules_.judge_speed(runs, runs))) return;
+        for (const auto age : {10min, 60min, 6 * 60min, 24 * 60min}) {
+            kind.until = rules_.now - age;
+            if (report(rules_.judge_speed(runs, read(kind)))) return;
+        }
+    }
+
+    Examination& exam_;
+    const JobTables tables_{exam_.target()};
+    const RunRules rules_{tables_.target().now, exam_.options()};
+    const Timestamp since_ = rules_.now - std::chrono::days(1);
+    const std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::now() + max_time;
+    std::set<std::string> bad_hosts_; // their runs say nothing about a kind
+    std::set<std::pair<std::string, std::string>> kinds_; // with their queues
+};
+
+} // namespace
+
+void check_history(Examination& exam) {
+    if (!exam.live().available) return; // check_control_tables() reports that
+    const auto& table = exam.target().table.name();
+    const auto access = control::Schema(exam.database(), table).locate(sql::history_table);
+    if (access == control::TableAccess::readable) return HistoryCheck(exam).run();
+    if (std::ranges::none_of(history_settings(exam.target()), [](const auto& one) { return one.enabled == true; })) return;
+    if (access == control::TableAccess::denied)
+        return exam.skip("the database user may not read the history", "GRANT SELECT ON rowq_history TO this user");
+    exam.add({"history_missing", Severity::warning,
+        "the history is on, but rowq_history is missing or hidden from this user, so failing hosts and kinds go unnoticed",
+        {}, control::command_for("migrate", table)});
+}
+
+} // namespace rowq::detail::admin

@@ -95,7 +95,9 @@ void Worker::subscribe(Config::Subscription entry) {
         workers + (table.claim() == ClaimStrategy::lease ? max_prefetched : 0));
     entry.apply_to(receiver.options()).drain(settings_.drain);
     // In a pool, queues with a backlog take turns claim by claim, and each reports the others' jobs as busy workers.
-    if (const auto& sharing = settings_.plan.sharing_queues; sharing.size() > 1 && sharing.contains(entry.queue)) receiver.options().workers(WorkerPool{"main", workers});
+    if (const auto& sharing = settings_.plan.sharing_queues;
+        sharing.size() > 1 && sharing.contains(entry.queue))
+        receiver.options().workers(WorkerPool{"main", workers});
     sources_.push_back(
         {std::move(receiver), std::move(tasks), entry.sync_settle.value_or(false), workers});
 }

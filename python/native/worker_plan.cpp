@@ -57,10 +57,10 @@ WorkerPlan::WorkerPlan(
         entry.set(options);
         if (entry.workers && !options.contains("workers")) {
             workers += *entry.workers;
-} else {
+        } else {
             entry.workers = shared = entry.workers.value_or(default_workers);
-sharing_queues.insert(queue);
-}
+            sharing_queues.insert(queue);
+        }
     }
     workers += shared;
 }

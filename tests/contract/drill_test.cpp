@@ -25,12 +25,12 @@ using namespace std::chrono_literals;
 class Drill : public FaultTest {
 protected:
     void SetUp() override {
-FaultTest::SetUp();
+        FaultTest::SetUp();
         if (IsSkipped()) return;
         sql("ALTER TABLE jobs ADD failed_at " + of("timestamptz", "TEXT", "datetime(6)"));
         sql("ALTER TABLE jobs ADD last_error text; ALTER TABLE jobs ADD kind varchar(20)");
         insert_range(session(), 1, 50);
-if (postgres()) sql("ALTER TABLE jobs ALTER id RESTART WITH 1000000");
+        if (postgres()) sql("ALTER TABLE jobs ALTER id RESTART WITH 1000000");
         sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -5 * 3600));
         use_roles({});
         worker_url = database().url();
@@ -54,14 +54,22 @@ if (postgres()) sql("ALTER TABLE jobs ALTER id RESTART WITH 1000000");
     void keep_history() { admin().set_history({.enabled = true}); }
     void await_records(const std::string& condition, int number) {
         start_workers();
-        EXPECT_TRUE(eventually(3 * soon, [&] { return session().number("SELECT count(*) FROM rowq_history WHERE " + condition) >= number; }, often)) << condition;
+        EXPECT_TRUE(eventually(
+            3 * soon,
+            [&] {
+                return session().number("SELECT count(*) FROM rowq_history WHERE " + condition) >=
+                       number;
+            },
+            often))
+            << condition;
     }
     void start_workers() {
         if (workers && workers->health().state == Health::State::starting) workers->start();
     }
     void run_before(const std::string& verbs, const std::string& statement) {
         sql("CREATE FUNCTION hook() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " + statement +
-            "; RETURN COALESCE(new, old); END$$; CREATE TRIGGER hook BEFORE " + verbs + " ON jobs FOR EACH ROW EXECUTE FUNCTION hook()");
+            "; RETURN COALESCE(new, old); END$$; CREATE TRIGGER hook BEFORE " + verbs +
+            " ON jobs FOR EACH ROW EXECUTE FUNCTION hook()");
     }
     void use_one_key() {
         sql("UPDATE jobs SET account = 'a' WHERE id <= 2");
@@ -141,8 +149,8 @@ if (postgres()) sql("ALTER TABLE jobs ALTER id RESTART WITH 1000000");
     }
     template <class Read>
     void await_text(const Read& read, const std::string& code, const std::string& detail) {
-start_workers();
-std::string text;
+        start_workers();
+        std::string text;
         const auto matches = [&] {
             text = "\n" + read();
             const auto line = text.find("\n" + code + ":");
@@ -276,7 +284,7 @@ TEST_P(Drill, every_job_fails) {
 }
 
 TEST_P(Drill, one_kind_fails_among_others_that_succeed) {
-keep_history();
+    keep_history();
     sql("UPDATE jobs SET kind = CASE WHEN id % 2 = 1 THEN 'mail' ELSE 'resize' END");
     work_with([](const std::string&, const Delivery& job) {
         return job.kind() == "mail" ? retry_after(1h) : ack();
@@ -553,7 +561,8 @@ TEST_P(LongDrill, a_job_kills_five_processes_while_others_finish) {
 TEST_P(Drill, urgent_jobs_starve_a_priority_for_two_days) {
     insert_range(session(), 51, 1'000);
     sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -1));
-    sql("UPDATE jobs SET priority = 9, retry_after = " + instant_from_now(database(), -49 * 3600) + " WHERE id <= 5");
+    sql("UPDATE jobs SET priority = 9, retry_after = " + instant_from_now(database(), -49 * 3600) +
+        " WHERE id <= 5");
     work_slowly();
     expect_reason(1, "starved", "2 days");
     expect_finding("priority_starved", "[priority=9]");
@@ -576,14 +585,17 @@ TEST_P(DrillOnPostgres, an_import_leaves_the_sequence_behind) {
 
 TEST_P(DrillOnServers, a_migration_breaks_pushes) {
     sql("DELETE FROM jobs; ALTER TABLE jobs ADD errors text, ADD tenant integer NOT NULL");
-    sql(of("ALTER TABLE jobs ALTER id TYPE integer; SELECT setval('jobs_id_seq', 2147483647)", "",
-        "ALTER TABLE jobs MODIFY id int AUTO_INCREMENT, AUTO_INCREMENT = 2147483647"));
+    sql(
+        of("ALTER TABLE jobs ALTER id TYPE integer; SELECT setval('jobs_id_seq', 2147483647)", "",
+           "ALTER TABLE jobs MODIFY id int AUTO_INCREMENT, AUTO_INCREMENT = 2147483647"));
     expect_finding("required_column", "tenant");
     expect_finding("ids_running_out", "2147483647");
     create_user();
     sql("REVOKE INSERT ON jobs FROM " + user);
     Broker application(worker_url, options());
-    await_text([&] { return warnings_of(Admin(application, table), {}); }, "missing_privileges", "cannot push");
+    await_text(
+        [&] { return warnings_of(Admin(application, table), {}); }, "missing_privileges",
+        "cannot push");
 }
 
 TEST_P(DrillOnServers, the_history_is_dropped) {
@@ -595,10 +607,13 @@ TEST_P(DrillOnServers, the_history_is_dropped) {
 }
 
 TEST_P(DrillOnServers, a_statement_waits_for_something_other_than_a_lock) {
-    sql("DELETE FROM jobs WHERE id > 1; UPDATE jobs SET retry_after = " + instant_from_now(database(), 3600));
+    sql("DELETE FROM jobs WHERE id > 1; UPDATE jobs SET retry_after = " +
+        instant_from_now(database(), 3600));
     patience.max_lock_wait = 1s;
     const auto id = other().one(of("SELECT pg_backend_pid()", "", "SELECT CONNECTION_ID()"));
-    auto update = std::async(std::launch::async, [&] { other().run("UPDATE jobs SET payload = " + of("pg_sleep(60)", "", "SLEEP(60)")); });
+    auto update = std::async(std::launch::async, [&] {
+        other().run("UPDATE jobs SET payload = " + of("pg_sleep(60)", "", "SLEEP(60)"));
+    });
     expect_finding("statement_waiting", of("PgSleep", "", "User sleep"));
     sql(postgres() ? "SELECT pg_cancel_backend(" + id + ")" : "KILL QUERY " + id);
 }
@@ -698,7 +713,9 @@ TEST_P(LongDrill, handlers_queue_up_for_a_row_of_the_application) {
 TEST_P(LongDrill, a_kind_is_put_off_during_an_incident_and_forgotten) {
     keep_history();
     sql("UPDATE jobs SET kind = CASE WHEN id <= 25 THEN 'audit' ELSE 'mail' END");
-    work_with([](const std::string&, const Delivery& job) { return job.kind() == "audit" ? snooze(5min) : ack(); });
+    work_with([](const std::string&, const Delivery& job) {
+        return job.kind() == "audit" ? snooze(5min) : ack();
+    });
     for (int round = 1; round <= 24; ++round) { // each stands for five minutes
         sql("UPDATE rowq_history SET ended_us = ended_us - 300000000; UPDATE jobs SET retry_after = now()");
         await_records("outcome = 'snoozed'", 25 * round);
@@ -740,11 +757,13 @@ TEST_P(DrillOnOwnServer, commits_wait_for_a_missing_standby) {
         sql("ALTER SYSTEM SET synchronous_standby_names = '" + name + "'");
         sql("SELECT pg_reload_conf()");
     };
-    sql("SET synchronous_commit = local; ALTER DATABASE " + database_name() + " SET synchronous_commit = on");
+    sql("SET synchronous_commit = local; ALTER DATABASE " + database_name() +
+        " SET synchronous_commit = on");
     hang_in_job_1();
     expect_reason(2, "workers_busy");
     require_standby("gone");
-    ASSERT_TRUE(eventually([&] { return session().one("SHOW synchronous_standby_names") == "gone"; }));
+    ASSERT_TRUE(
+        eventually([&] { return session().one("SHOW synchronous_standby_names") == "gone"; }));
     insert_range(session(), 51, 5'000);
     gate.open();
     expect(50, "statement_waiting", "SyncRep");
@@ -760,8 +779,8 @@ TEST_P(Drill, waiting_for_a_full_batch_is_no_stall) {
 // The backlog is old, some attempts fail, a limit is reached, and job 1 is less urgent.
 TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
     insert_range(session(), 51, 5'000);
-keep_history();
-sql("UPDATE jobs SET priority = 1 WHERE id = 1");
+    keep_history();
+    sql("UPDATE jobs SET priority = 1 WHERE id = 1");
     admin().set_limit({.queue = "q", .rate = Rate{100, 1s}});
     work_with([](const std::string& payload) {
         std::this_thread::sleep_for(20ms);
@@ -777,10 +796,13 @@ sql("UPDATE jobs SET priority = 1 WHERE id = 1");
 TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
     keep_history();
     insert_range(session(), 51, 20'000);
-    const WorkerArguments busy{{"workers", "30"}, {"until", gate_file()}, {"heed_stop", "1"}, {"grace_ms", "0"}};
+    const WorkerArguments busy{
+        {"workers", "30"}, {"until", gate_file()}, {"heed_stop", "1"}, {"grace_ms", "0"}};
     const auto killed = start(busy), replaced = start(busy);
     ASSERT_TRUE(eventually([&] {
-        return std::ranges::count_if(admin().workers(), [](const auto& one) { return one.subscriptions.at(0).running.size() == 30; }) == 2;
+        return std::ranges::count_if(admin().workers(), [](const auto& one) {
+                   return one.subscriptions.at(0).running.size() == 30;
+               }) == 2;
     }));
     kill(*killed);
     replaced->signal(SIGTERM);
@@ -788,8 +810,11 @@ TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
     sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
     work_with([](const std::string& payload, const Delivery& job) {
         std::this_thread::sleep_for(20ms);
-        if (payload.ends_with("13") || (payload.ends_with('7') && job.attempt() < 3)) throw std::runtime_error("bad address");
-    }).workers(4).backoff(10ms, 1s);
+        if (payload.ends_with("13") || (payload.ends_with('7') && job.attempt() < 3))
+            throw std::runtime_error("bad address");
+    })
+        .workers(4)
+        .backoff(10ms, 1s);
     await_records("outcome = 'crashed'", 30);
     for (int i = 1; i <= 5; ++i) {
         await_records("outcome = 'succeeded'", 200 * i);

@@ -217,7 +217,8 @@ TEST_P(Receiving, each_unsettled_job_occupies_a_worker) {
     worker->start();
     auto held = take(3);
     EXPECT_TRUE(receiver->receive(5, 100ms).empty());
-    EXPECT_TRUE(eventually([&] { return admin().explain(50).reasons[0].message.starts_with("All 3 workers"); }));
+    EXPECT_TRUE(eventually(
+        [&] { return admin().explain(50).reasons[0].message.starts_with("All 3 workers"); }));
     EXPECT_EQ(admin().stats().queues.at(0).workers, 3U);
     held[0].delivery.settle(ack());
     EXPECT_EQ(worker->health().subscriptions.at(0).busy, 2U);

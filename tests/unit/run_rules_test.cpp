@@ -32,10 +32,13 @@ protected:
     }
     [[nodiscard]] std::string hosts() const {
         std::string all;
-        for (const auto& one : rules.judge_hosts(runs)) all += one.code + " " + fact_of(one.evidence, "host");
+        for (const auto& one : rules.judge_hosts(runs))
+            all += one.code + " " + fact_of(one.evidence, "host");
         return all;
     }
-    [[nodiscard]] std::string loop() const { return rules.judge_job(runs).value_or(Finding()).code; }
+    [[nodiscard]] std::string loop() const {
+        return rules.judge_job(runs).value_or(Finding()).code;
+    }
 
     RunRules rules{Timestamp(1'000h)};
     Runs runs;
@@ -90,16 +93,20 @@ TEST_F(JudgedRuns, a_kind_is_slower_only_than_its_slow_runs) {
 }
 
 TEST_F(JudgedRuns, processes_that_die_together_are_one_crash) {
-    for (const char* worker : {"a:1", "a:2", "a:3"}) add(5, {.kind = "pdf", .outcome = Ending::crashed, .worker = worker, .run_time = 30s});
+    for (const char* worker : {"a:1", "a:2", "a:3"})
+        add(5, {.kind = "pdf", .outcome = Ending::crashed, .worker = worker, .run_time = 30s});
     EXPECT_FALSE(rules.judge_crashes(runs));
     add(1, {.kind = "mail", .outcome = Ending::crashed, .worker = "a:4"});
     add(1, {.kind = "pdf", .outcome = Ending::crashed, .worker = "a:4"});
-    EXPECT_EQ(fact_of(rules.judge_crashes(runs).value().evidence, "kinds running each time"), "pdf");
+    EXPECT_EQ(
+        fact_of(rules.judge_crashes(runs).value().evidence, "kinds running each time"), "pdf");
 }
 
 TEST_F(JudgedRuns, a_job_loops_until_it_makes_progress) {
-    for (const auto& [outcome, times, code] : {std::tuple(Ending::crashed, 3, "crash_loop"),
-        std::tuple(Ending::interrupted, 5, "interruption_loop"), std::tuple(Ending::snoozed, 100, "snooze_loop")}) {
+    for (const auto& [outcome, times, code] :
+         {std::tuple(Ending::crashed, 3, "crash_loop"),
+          std::tuple(Ending::interrupted, 5, "interruption_loop"),
+          std::tuple(Ending::snoozed, 100, "snooze_loop")}) {
         add(times - 1, {.job = 1, .outcome = outcome});
         EXPECT_EQ(loop(), "");
         add(1, {.job = 1, .outcome = outcome});
@@ -113,10 +120,13 @@ TEST_F(JudgedRuns, random_failures_and_run_times_are_no_problem) {
     std::mt19937 random(1);
     for (int i = 0; i < 2'000; ++i) {
         add(1, {.outcome = random() % 10 == 0 ? Ending::failed : Ending::succeeded,
-            .worker = std::to_string(random() % 3) + ":1", .run_time = 50ms * (1U << random() % 10)});
+                .worker = std::to_string(random() % 3) + ":1",
+                .run_time = 50ms * (1U << random() % 10)});
         runs.front().job = i;
         runs.resize(std::min(runs.size(), runs_per_subject));
-        ASSERT_FALSE(!hosts().empty() || rules.judge_failures(runs) || rules.judge_speed(runs, runs)) << i;
+        ASSERT_FALSE(
+            !hosts().empty() || rules.judge_failures(runs) || rules.judge_speed(runs, runs))
+            << i;
     }
 }
 

@@ -140,8 +140,7 @@ admission::Window Scheduler::window() const noexcept {
         return {};
     const bool has_backlog = pacer_.has_backlog();
     // The pool counts on prefetched jobs to occupy any worker that becomes free.
-    if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size))
-        return {};
+    if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size)) return {};
     std::size_t quick =
         terms_.prefetch == Prefetch::full && has_backlog
             ? prefetch_.size()

@@ -37,9 +37,9 @@ struct SchedulerConfig {
     bool drains = false;
     // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
     bool pulled = false;
-    std::size_t pool_size = 0;    // of its shared pool, if any
-    std::size_t max_tasks = 0; // its share of that pool, or a receiver's workers; otherwise 0
-    admission::Terms terms = {};  // until set_terms()
+    std::size_t pool_size = 0;   // of its shared pool, if any
+    std::size_t max_tasks = 0;   // its share of that pool, or a receiver's workers; otherwise 0
+    admission::Terms terms = {}; // until set_terms()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
     // Shared by the schedulers that one crash would end.

@@ -191,12 +191,16 @@ void Examination::add(Finding finding) {
 
 void Examination::add_example(Finding finding) {
     const auto alike = std::ranges::count_if(report_.findings, [&](const Finding& other) {
-        return other.code == finding.code && other.severity == finding.severity; });
+        return other.code == finding.code && other.severity == finding.severity;
+    });
     if (alike < sql::threshold::findings) add(std::move(finding));
 }
 
-bool Examination::has_found(std::string_view code, std::string_view fact, std::string_view value) const {
-    return std::ranges::any_of(report_.findings, [&](const Finding& one) { return one.code == code && fact_of(one.evidence, fact) == value; });
+bool Examination::has_found(
+    std::string_view code, std::string_view fact, std::string_view value) const {
+    return std::ranges::any_of(report_.findings, [&](const Finding& one) {
+        return one.code == code && fact_of(one.evidence, fact) == value;
+    });
 }
 
 bool Examination::add(const sql::Probe& probe) {

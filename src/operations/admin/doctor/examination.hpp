@@ -103,7 +103,8 @@ public:
     // Adds the finding unless the report has enough with its code and severity.
     void add_example(Finding finding);
     // Whether the report has a finding with this code and this fact. A missing fact counts as "".
-    [[nodiscard]] bool has_found(std::string_view code, std::string_view fact, std::string_view value) const;
+    [[nodiscard]] bool has_found(
+        std::string_view code, std::string_view fact, std::string_view value) const;
     // Adds a finding for each row that the probe selects, and returns whether there was one.
     bool add(const sql::Probe& probe);
     // Reports privileges that workers need and the user lacks.

@@ -40,7 +40,8 @@ private:
     static constexpr std::chrono::seconds max_time{10};
 
     [[nodiscard]] Runs read(RunFilter filter, std::size_t limit = runs_per_subject) {
-        if (std::chrono::steady_clock::now() < deadline_) return sample_history(tables_.target(), std::move(filter), limit).runs;
+        if (std::chrono::steady_clock::now() < deadline_)
+            return sample_history(tables_.target(), std::move(filter), limit).runs;
         exam_.skip("reading the history took too long, so only some kinds and jobs were examined");
         return {};
     }
@@ -56,7 +57,8 @@ private:
 
     // An old problem still matters while its job is going to run again.
     [[nodiscard]] bool still_matters(const RunRecord& latest) const {
-        if (latest.outcome == RunOutcome::dead) return latest.ended_at > rules_.now - problem_memory;
+        if (latest.outcome == RunOutcome::dead)
+            return latest.ended_at > rules_.now - problem_memory;
         const auto job = find_job_summary(tables_, latest.job);
         return job && !is_finished(job->state);
     }
@@ -68,18 +70,22 @@ private:
         for (const auto& run : sample) {
             if (++counts[run.job] == 1) jobs.push_back(run.job);
         }
-        std::ranges::stable_sort(jobs, std::greater(), [&](const Id& job) { return counts.at(job); });
+        std::ranges::stable_sort(
+            jobs, std::greater(), [&](const Id& job) { return counts.at(job); });
         jobs.resize(std::min(jobs.size(), jobs_per_outcome));
         for (const auto& job : jobs) {
             const auto runs = read({.job = job});
-            if (const auto finding = rules_.judge_job(runs); finding && still_matters(runs.front())) report(finding);
+            if (const auto finding = rules_.judge_job(runs); finding && still_matters(runs.front()))
+                report(finding);
         }
     }
 
     void check_kinds(const Runs& sample) {
         for (const auto& run : sample) {
             if (!kinds_.emplace(run.queue, run.kind).second) continue;
-            if (kinds_.size() > max_kinds) return exam_.skip("more queues and kinds have run than can be examined quickly, so only some were");
+            if (kinds_.size() > max_kinds)
+                return exam_.skip(
+                    "more queues and kinds have run than can be examined quickly, so only some were");
             check_kind({.queue = run.queue, .kind = run.kind});
         }
     }
@@ -103,8 +109,9 @@ private:
     const JobTables tables_{exam_.target()};
     const RunRules rules_{tables_.target().now, exam_.options()};
     const Timestamp since_ = rules_.now - std::chrono::days(1);
-    const std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::now() + max_time;
-    std::set<std::string> bad_hosts_; // their runs say nothing about a kind
+    const std::chrono::steady_clock::time_point deadline_ =
+        std::chrono::steady_clock::now() + max_time;
+    std::set<std::string> bad_hosts_;                     // their runs say nothing about a kind
     std::set<std::pair<std::string, std::string>> kinds_; // with their queues
 };
 
@@ -115,12 +122,19 @@ void check_history(Examination& exam) {
     const auto& table = exam.target().table.name();
     const auto access = control::Schema(exam.database(), table).locate(sql::history_table);
     if (access == control::TableAccess::readable) return HistoryCheck(exam).run();
-    if (std::ranges::none_of(history_settings(exam.target()), [](const auto& one) { return one.enabled == true; })) return;
+    if (std::ranges::none_of(
+            history_settings(exam.target()), [](const auto& one) { return one.enabled == true; }))
+        return;
     if (access == control::TableAccess::denied)
-        return exam.skip("the database user may not read the history", "GRANT SELECT ON rowq_history TO this user");
-    exam.add({"history_missing", Severity::warning,
-        "the history is on, but rowq_history is missing or hidden from this user, so failing hosts and kinds go unnoticed",
-        {}, control::command_for("migrate", table)});
+        return exam.skip(
+            "the database user may not read the history",
+            "GRANT SELECT ON rowq_history TO this user");
+    exam.add(
+        {"history_missing",
+         Severity::warning,
+         "the history is on, but rowq_history is missing or hidden from this user, so failing hosts and kinds go unnoticed",
+         {},
+         control::command_for("migrate", table)});
 }
 
 } // namespace rowq::detail::admin

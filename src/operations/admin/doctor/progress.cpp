@@ -414,12 +414,11 @@ private:
             return std::nullopt;
         }
         if (!waits_its_turn(job, reasons)) return first;
-if (!is_old(job) || !job.due_since || job.deferred) return std::nullopt;
-backlogs_.insert(job.queue);
-            add(
-                {"backlog", Severity::info,
-                 "a queue finishes jobs, but its oldest one has waited long",
-                 evidence_of(job, first), first.fix});
+        if (!is_old(job) || !job.due_since || job.deferred) return std::nullopt;
+        backlogs_.insert(job.queue);
+        add(
+            {"backlog", Severity::info, "a queue finishes jobs, but its oldest one has waited long",
+             evidence_of(job, first), first.fix});
         return std::nullopt;
     }
 
@@ -429,7 +428,8 @@ backlogs_.insert(job.queue);
         if (lease == nullptr || lease->is_lease_start || !live().available) return std::nullopt;
         for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
             if (live().running.contains(job.id.value())) continue;
-            const auto reason = explain_present(exam_.source(), job.id.value(), exam_.options()).reasons.front();
+            const auto reason =
+                explain_present(exam_.source(), job.id.value(), exam_.options()).reasons.front();
             const auto until = time_in(reason, "leased_until").value_or(now());
             if (until <= now() + max_age_) break;
             return about_queue(
@@ -446,7 +446,7 @@ backlogs_.insert(job.queue);
         if (!live().available || !tables_->target().table.records_failures()) return;
         for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
             if (job.attempt <= few_attempts || job.last_error ||
-exam_.has_found("crash_loop", "job", rowq::to_string(job.id.value())) ||
+                exam_.has_found("crash_loop", "job", rowq::to_string(job.id.value())) ||
                 QueuePulse(live(), job.queue).outcomes.failures > 0 ||
                 finishes_jobs(job.queue, job.kind))
                 continue;
@@ -485,9 +485,10 @@ exam_.has_found("crash_loop", "job", rowq::to_string(job.id.value())) ||
             finding.code = cause.code;
             finding.message = "a queue has due jobs but no live worker";
         } else if (cause.code == "starved") {
-finding.code = "priority_starved";
-finding.message = "a queue finishes urgent jobs, but never reaches those of another priority";
-}
+            finding.code = "priority_starved";
+            finding.message =
+                "a queue finishes urgent jobs, but never reaches those of another priority";
+        }
         if (const auto running = QueuePulse(live(), job.queue).longest_running)
             std::ranges::move(about_running(*running), std::back_inserter(finding.evidence));
         exam_.add(std::move(finding));
@@ -504,7 +505,7 @@ finding.message = "a queue finishes urgent jobs, but never reaches those of anot
     // the retries of a few bad jobs, as long as others have succeeded recently.
     void check_failures(const std::string& queue, const QueuePulse& pulse) {
         constexpr std::size_t a_few = 3;
-if (exam_.has_found("jobs_failing", "queue", queue)) return;
+        if (exam_.has_found("jobs_failing", "queue", queue)) return;
         const auto& outcomes = pulse.outcomes;
         const bool worked_recently = outcomes.succeeded_at > horizon(pulse);
         if (!outcomes.failed_job || outcomes.succeeded_at > outcomes.failed_at ||
@@ -531,11 +532,17 @@ if (exam_.has_found("jobs_failing", "queue", queue)) return;
             const auto host = worker.name.substr(0, worker.name.rfind(':'));
             for (const auto& one : worker.subscriptions) {
                 if (!fails_alone(one) || exam_.has_found("host_failing", "host", host)) continue;
-                auto evidence = about_queue(one.queue, {{"host", host}, {"worker", worker.name}, {"failures in a row", std::to_string(one.outcomes.failures)}});
+                auto evidence = about_queue(
+                    one.queue, {{"host", host},
+                                {"worker", worker.name},
+                                {"failures in a row", std::to_string(one.outcomes.failures)}});
                 const auto job = find_job_summary(*tables_, one.outcomes.failed_job.value());
-                if (job && job->last_error) evidence.emplace_back("error", error_summary(*job->last_error));
-                add({"host_failing", Severity::warning, "every job fails in one process, while others of its queue succeed", evidence,
-                    "stop that process, and read its log"});
+                if (job && job->last_error)
+                    evidence.emplace_back("error", error_summary(*job->last_error));
+                add(
+                    {"host_failing", Severity::warning,
+                     "every job fails in one process, while others of its queue succeed", evidence,
+                     "stop that process, and read its log"});
             }
         }
     }
@@ -543,12 +550,18 @@ if (exam_.has_found("jobs_failing", "queue", queue)) return;
     // Whether a peer with the same work was still succeeding at about the time of the latest failure.
     [[nodiscard]] bool fails_alone(const WorkerSubscription& one) const {
         const auto& own = one.outcomes;
-        if (own.failures < long_failure_streak || !own.failed_job || own.failed_at < now() - problem_memory) return false;
+        if (own.failures < long_failure_streak || !own.failed_job ||
+            own.failed_at < now() - problem_memory)
+            return false;
         const auto succeeds = [&](const WorkerSubscription& peer) {
-            return peer.queue == one.queue && peer.kinds == one.kinds && peer.outcomes.failures == 0 &&
-                peer.outcomes.succeeded_at > std::max(own.succeeded_at.value_or(Timestamp()), own.failed_at - max_age_);
+            return peer.queue == one.queue && peer.kinds == one.kinds &&
+                   peer.outcomes.failures == 0 &&
+                   peer.outcomes.succeeded_at >
+                       std::max(own.succeeded_at.value_or(Timestamp()), own.failed_at - max_age_);
         };
-        return std::ranges::any_of(live().workers, [&](const WorkerInfo& worker) { return std::ranges::any_of(worker.subscriptions, succeeds); });
+        return std::ranges::any_of(live().workers, [&](const WorkerInfo& worker) {
+            return std::ranges::any_of(worker.subscriptions, succeeds);
+        });
     }
 
     // Whoever pushes a flood expects it to take a while. The queue's other kinds do not.
@@ -560,14 +573,21 @@ if (exam_.has_found("jobs_failing", "queue", queue)) return;
         if (queue == queues.end()) return;
         const auto due = [](const KindStats& kind) { return kind.jobs.at(JobState::due).value; };
         const auto flood = std::ranges::max_element(queue->kinds, {}, due);
-        if (flood == queue->kinds.end() || due(*flood) < std::max(flood_jobs, queue->due.value * flood_percent / 100)) return;
+        if (flood == queue->kinds.end() ||
+            due(*flood) < std::max(flood_jobs, queue->due.value * flood_percent / 100))
+            return;
         for (const auto& kind : queue->kinds) {
             const auto waited = now() - kind.oldest_due.value_or(now());
             if (&kind == &*flood || waited / delay_factor <= max_age_) continue;
-            add({"kind_crowded_out", Severity::warning, "jobs wait long behind a flood of another kind",
-                about_queue(name, {{"kind", kind.kind}, {"due for", rounded_duration(waited)}, {"flooding kind", flood->kind},
-                    {"its due jobs", to_string(flood->jobs.at(JobState::due))}}),
-                "give the flooding kind a queue of its own or a less urgent priority, or add workers"});
+            add(
+                {"kind_crowded_out", Severity::warning,
+                 "jobs wait long behind a flood of another kind",
+                 about_queue(
+                     name, {{"kind", kind.kind},
+                            {"due for", rounded_duration(waited)},
+                            {"flooding kind", flood->kind},
+                            {"its due jobs", to_string(flood->jobs.at(JobState::due))}}),
+                 "give the flooding kind a queue of its own or a less urgent priority, or add workers"});
         }
     }
 
@@ -587,8 +607,8 @@ if (exam_.has_found("jobs_failing", "queue", queue)) return;
     const std::chrono::milliseconds max_age_ = exam_.options().max_due_age;
     std::unique_ptr<JobTables> tables_;
     std::set<std::string> slow_rates_;
-    std::vector<OldestJob> unexplained_;  // of idle queues beyond the limit on findings
-    std::set<std::string> backlogs_; // the queues that move, but have old jobs
+    std::vector<OldestJob> unexplained_; // of idle queues beyond the limit on findings
+    std::set<std::string> backlogs_;     // the queues that move, but have old jobs
 };
 
 } // namespace

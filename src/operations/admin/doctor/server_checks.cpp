@@ -101,7 +101,9 @@ void check_session_visibility(Examination& exam) {
 }
 
 void check_statements(Examination& exam) {
-    if (const auto probe = exam.queries().statement_waits(exam.described(), exam.options(), sql::LockWaits::excluded)) exam.add(*probe);
+    if (const auto probe = exam.queries().statement_waits(
+            exam.described(), exam.options(), sql::LockWaits::excluded))
+        exam.add(*probe);
 }
 
 void check_sqlite_permissions(Examination& exam) {

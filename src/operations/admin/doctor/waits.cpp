@@ -225,7 +225,8 @@ private:
                 (job.state != JobState::deferred && !is_strictly_ordered(job.queue)))
                 continue;
             if (!has_time()) return;
-            for (const auto& reason : explain_present(exam_.source(), job.id.value(), exam_.options()).reasons) {
+            for (const auto& reason :
+                 explain_present(exam_.source(), job.id.value(), exam_.options()).reasons) {
                 const bool deferred = reason.code == "deferred";
                 if (!reason.blocking_job || (!deferred && reason.code != "behind_fifo_head"))
                     continue;

@@ -58,7 +58,8 @@ void report_worker_problems(Examination& exam) {
           "a relay's destination takes no messages, so the jobs for it wait"},
          {"limit_unenforceable", Severity::error,
           "a worker cannot enforce a limit, so it starts no job of that queue"},
-{"history_unwritable", Severity::warning, "a worker cannot write the history, so its jobs finish without a record"},
+         {"history_unwritable", Severity::warning,
+          "a worker cannot write the history, so its jobs finish without a record"},
          {"limits_unreadable", Severity::warning, "a worker would ignore a new limit"},
          {"row_security", Severity::info, "a worker may not see every job"}}};
     const JobTables tables(exam.target());
@@ -141,19 +142,34 @@ void judge_scheduled_job(Examination& exam, const ScheduleInfo& info, const JobI
     constexpr std::int64_t few_failures = 3;
     const Timestamp now = exam.target().now;
     const auto id = info.last_job.value();
-    Evidence evidence{{"schedule", info.schedule.name}, {"job", id}, {"state", std::string(to_string(job.state))}};
+    Evidence evidence{
+        {"schedule", info.schedule.name},
+        {"job", id},
+        {"state", std::string(to_string(job.state))}};
     if (job.attempt) evidence.emplace_back("attempt", std::to_string(*job.attempt));
     if (job.last_error) evidence.emplace_back("error", error_summary(*job.last_error));
 
     const auto gap = std::max(now, job.due_at.value_or(now)) - info.last_run.value_or(now);
     const bool is_delayed = sql::base_state(job.state) == JobState::scheduled;
-    const bool skips = info.schedule.overlap == Overlap::skip && info.last_skipped > info.last_run && !is_finished(job.state);
-    if (skips && (is_delayed ? gap >= exam.options().max_due_age : is_very_long(gap, exam.options())))
-        exam.add_example({"schedule_blocked", Severity::warning, "a schedule skips every run, because its last job has not finished", evidence,
-            fmt::format("see why with rowq explain{} {}; then retry or cancel that job", table_option(exam), shell_operand(id))});
-    else if (job.state == JobState::dead || job.state == JobState::expired || (job.state == JobState::retrying && job.attempt > few_failures))
-        exam.add_example({"scheduled_job_failing", Severity::warning, "the latest job of a schedule keeps failing, or has ended without success", evidence,
-            fmt::format("see rowq show{} {}; each attempt repeats what the handler does before it fails", table_option(exam), shell_operand(id))});
+    const bool skips = info.schedule.overlap == Overlap::skip &&
+                       info.last_skipped > info.last_run && !is_finished(job.state);
+    if (skips &&
+        (is_delayed ? gap >= exam.options().max_due_age : is_very_long(gap, exam.options())))
+        exam.add_example(
+            {"schedule_blocked", Severity::warning,
+             "a schedule skips every run, because its last job has not finished", evidence,
+             fmt::format(
+                 "see why with rowq explain{} {}; then retry or cancel that job",
+                 table_option(exam), shell_operand(id))});
+    else if (
+        job.state == JobState::dead || job.state == JobState::expired ||
+        (job.state == JobState::retrying && job.attempt > few_failures))
+        exam.add_example(
+            {"scheduled_job_failing", Severity::warning,
+             "the latest job of a schedule keeps failing, or has ended without success", evidence,
+             fmt::format(
+                 "see rowq show{} {}; each attempt repeats what the handler does before it fails",
+                 table_option(exam), shell_operand(id))});
 }
 
 } // namespace
@@ -299,7 +315,8 @@ void check_scheduled_jobs(Examination& exam) {
     cron::ScheduleStore store(exam.database(), exam.described().table.name(), {});
     if (store.locate() != control::TableAccess::readable) return; // check_schedules() says why
     const auto schedules = store.page("", max_schedules).found;
-    if (schedules.size() == max_schedules) exam.skip("only the jobs of the first 1000 schedules were examined");
+    if (schedules.size() == max_schedules)
+        exam.skip("only the jobs of the first 1000 schedules were examined");
     if (schedules.empty()) return;
     const JobTables tables(exam.target());
     for (const auto& stored : schedules) {
@@ -307,7 +324,8 @@ void check_scheduled_jobs(Examination& exam) {
         if (info.paused() || !info.last_job) continue;
         // The table may have given the id to another job since.
         const auto job = find_job_summary(tables, *info.last_job);
-        if (job && (job->kind.empty() || job->kind == info.schedule.kind)) judge_scheduled_job(exam, info, *job);
+        if (job && (job->kind.empty() || job->kind == info.schedule.kind))
+            judge_scheduled_job(exam, info, *job);
     }
 }
 

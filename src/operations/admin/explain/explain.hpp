@@ -7,7 +7,8 @@ namespace rowq::detail::admin {
 
 [[nodiscard]] Explanation explain(const Source& source, const Id& id);
 // For the doctor, which judges past runs by itself: only the reasons that hold the job back now.
-[[nodiscard]] Explanation explain_present(const Source& source, const Id& id, const DoctorOptions& patience);
+[[nodiscard]] Explanation explain_present(
+    const Source& source, const Id& id, const DoctorOptions& patience);
 
 // Reads the newest records without their contents. Returns fewer if the search takes over a second,
 // and none if the history is missing or may not be read.

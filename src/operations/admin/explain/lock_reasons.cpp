@@ -112,14 +112,17 @@ void add_waiting_holder(const Situation& at, Reasons& reasons) {
     const auto* wait = wait_of_holder(at);
     if (wait == nullptr) return;
     reasons.push_back(as_reason(*wait));
-    reasons.back().message = fmt::format("The statement that has the job's row does not finish. The server reports: {}.", fact_of(wait->evidence, "server reports"));
+    reasons.back().message = fmt::format(
+        "The statement that has the job's row does not finish. The server reports: {}.",
+        fact_of(wait->evidence, "server reports"));
 }
 
 // Only PostgreSQL tells rowq's sessions from others.
 void add_waiting_worker(const Situation& at, Reasons& reasons) {
     if (wait_of_holder(at) != nullptr) return;
     for (const auto& wait : at.facts.waiting_statements) {
-        if (const auto client = fact_of(wait.evidence, "application"); client.empty() || client == "rowq")
+        if (const auto client = fact_of(wait.evidence, "application");
+            client.empty() || client == "rowq")
             return reasons.push_back(as_reason(wait));
     }
 }

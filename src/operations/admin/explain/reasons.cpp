@@ -17,11 +17,11 @@ Reasons present_reasons(Situation at) {
     add_cancel_request(at, reasons);
     add_rejections(at, reasons);
     add_self_deadlock(at, reasons);
-add_waiting_holder(at, reasons);
+    add_waiting_holder(at, reasons);
     if (add_in_flight(at, reasons) || add_excluded(at, reasons)) {
         add_table_locks(at, reasons);
         add_read_only(at, reasons);
-add_waiting_worker(at, reasons);
+        add_waiting_worker(at, reasons);
         return reasons;
     }
     add_missed_deadline(at, reasons);
@@ -39,12 +39,12 @@ add_waiting_worker(at, reasons);
     add_key_lock(at, reasons);
     if (!head_is_due) add_fifo_head(at, reasons);
     for (const auto& reached : facts.limits) add_limit(at, reasons, reached);
-if (at.job().state == JobState::due) add_waiting_worker(at, reasons);
+    if (at.job().state == JobState::due) add_waiting_worker(at, reasons);
     add_no_worker(at, reasons);
     add_unresponsive_workers(at, reasons);
     // What unresponsive workers last reported may be out of date, so no later reason relies on it.
     std::erase_if(at.subscribers, [](const Subscriber& one) { return one.process->unresponsive; });
-add_starvation(at, reasons);
+    add_starvation(at, reasons);
     if (at.job().state == JobState::due) add_no_free_worker(at, reasons);
     add_worker_filter(at, reasons);
     add_row_security(at, reasons);

@@ -25,7 +25,8 @@ inline constexpr std::size_t long_failure_streak = 20;
 inline constexpr std::chrono::minutes problem_memory{15};
 
 // True from 60 times max_due_age on, by default an hour. For what is normal unless it goes on and on.
-[[nodiscard]] inline bool is_very_long(std::chrono::microseconds time, const DoctorOptions& options) {
+[[nodiscard]] inline bool is_very_long(
+    std::chrono::microseconds time, const DoctorOptions& options) {
     return std::chrono::floor<std::chrono::milliseconds>(time / 60) >= options.max_due_age;
 }
 

@@ -97,7 +97,8 @@ struct Probe {
 enum class LockWaits : std::uint8_t { included, excluded };
 
 // `facts` must include "session" and "server reports".
-[[nodiscard]] Probe statement_wait_probe(std::vector<Probe::Fact> facts, std::string fix, std::string from);
+[[nodiscard]] Probe statement_wait_probe(
+    std::vector<Probe::Fact> facts, std::string fix, std::string from);
 // `from` yields rowq_next and rowq_limit: the next id, and the largest possible one.
 [[nodiscard]] Probe id_headroom_probe(std::string fix, const std::string& from);
 
@@ -139,13 +140,21 @@ public:
 
     // Finds the writes and commits that have taken max_lock_wait, with what the server says they are
     // doing. Empty if the database does not say.
-    [[nodiscard]] virtual std::optional<Probe> statement_waits(const TableSql&, const DoctorOptions&, LockWaits) const { return {}; }
+    [[nodiscard]] virtual std::optional<Probe> statement_waits(
+        const TableSql&, const DoctorOptions&, LockWaits) const {
+        return {};
+    }
 
     // Selects the quoted name of the sequence behind the id column, or NULL, and whether the user
     // may draw from it (0 or 1). Empty if the table itself counts its ids.
-    [[nodiscard]] virtual std::optional<std::string> id_sequence(const TableSql&) const { return {}; }
+    [[nodiscard]] virtual std::optional<std::string> id_sequence(const TableSql&) const {
+        return {};
+    }
     // The checks of the next generated id. They use none up. `t` needs its catalog.
-    [[nodiscard]] virtual std::vector<Probe> id_probes(const TableSql&, const std::string& /*sequence*/) const { return {}; }
+    [[nodiscard]] virtual std::vector<Probe> id_probes(
+        const TableSql&, const std::string& /*sequence*/) const {
+        return {};
+    }
 
     // Finds many rows at the head of `queue` that are locked for longer than max_lock_wait, not
     // counting `in_flight` rows. Takes no row locks. Empty if the database has no row locks.

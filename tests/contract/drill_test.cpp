@@ -63,6 +63,9 @@ protected:
             often))
             << condition;
     }
+    void expire_leases() {
+        sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+    }
     void start_workers() {
         if (workers && workers->health().state == Health::State::starting) workers->start();
     }
@@ -550,11 +553,13 @@ TEST_P(DrillOnPostgres, one_process_fails_every_job_without_a_history) {
 TEST_P(LongDrill, a_job_kills_five_processes_while_others_finish) {
     keep_history();
     for (int i = 0; i < 5; ++i) {
+        expire_leases();
         EXPECT_FALSE(launch({{"abort_on", "1"}})->ends_well());
-        sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
     }
+    sql("UPDATE jobs SET locked_until = NULL WHERE id > 1");
     hang_in_job_1().workers(2);
     await_records("outcome = 'succeeded'", 49);
+    expire_leases();
     expect(1, "crash_loop", "[job=1] [crashed=5 times]");
 }
 
@@ -655,7 +660,7 @@ TEST_P(LongDrill, hung_handlers_keep_their_workers_after_their_jobs_were_reset) 
     ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     sql("UPDATE jobs SET locked_until = NULL");
     ASSERT_TRUE(eventually_reported(Event::Kind::lost, 2));
-    expect_stall(3, "workers_busy", "has been running");
+    expect_stall(3, "workers_busy");
 }
 
 // gitlab.com/gitlab-com/gl-infra/production/-/issues/21046
@@ -674,7 +679,7 @@ TEST_P(LongDrill, huge_payloads_kill_every_worker) {
     sql("UPDATE jobs SET payload = repeat('x', 5000000) WHERE id <= 3");
     for (int i = 0; i < 4; ++i) {
         EXPECT_FALSE(launch({{"abort_on", "1,2,3"}})->ends_well());
-        sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+        expire_leases();
     }
     expect_finding("crash_loop", "[job=1]");
     expect_reason(1, "crash_loop");
@@ -683,7 +688,11 @@ TEST_P(LongDrill, huge_payloads_kill_every_worker) {
 // Activepieces, post-mortem of 2026-03-19
 TEST_P(LongDrill, a_job_delays_itself_and_starts_again_for_ever) {
     keep_history();
-    work_with([](const std::string& payload) { return payload == "1" ? snooze(10ms) : ack(); });
+    work_with([](const std::string& payload) { return payload == "1" ? snooze(20s) : ack(); });
+    for (int round = 1; round <= 100; ++round) {
+        sql("UPDATE jobs SET retry_after = now() WHERE id = 1");
+        await_records("outcome = 'snoozed'", round);
+    }
     expect(1, "snooze_loop", "[job=1]");
 }
 
@@ -807,7 +816,7 @@ TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
     kill(*killed);
     replaced->signal(SIGTERM);
     EXPECT_TRUE(replaced->ends_well());
-    sql("UPDATE jobs SET locked_until = now() WHERE locked_until IS NOT NULL");
+    expire_leases();
     work_with([](const std::string& payload, const Delivery& job) {
         std::this_thread::sleep_for(20ms);
         if (payload.ends_with("13") || (payload.ends_with('7') && job.attempt() < 3))

@@ -47,6 +47,9 @@ protected:
 TEST_F(JudgedRuns, a_host_fails_until_it_recovers_or_is_stopped) {
     alternate({.outcome = Ending::failed, .worker = "b:1"}, {});
     EXPECT_EQ(hosts(), "host_failing b");
+    add(200,
+        {.outcome = Ending::failed, .worker = "b:1"}); // failing is quick, so it gets all the jobs
+    EXPECT_EQ(hosts(), "host_failing b");
     EXPECT_TRUE(RunRules{rules.now + 1h}.judge_hosts(runs).empty());
     add(10, {.worker = "b:2"});
     EXPECT_EQ(hosts(), "");

@@ -67,6 +67,11 @@ bool mostly_fail(const RunRefs& runs) {
            failures_in(newest_of(runs, current_runs)) > 0;
 }
 
+// The runs that mostly_fail() looks at, or more if they have all failed.
+RunRefs failing_stretch(const RunRefs& runs) {
+    return newest_of(runs, std::max(leading_failures(runs).size(), 2 * long_failure_streak));
+}
+
 RunRefs references_to(const Runs& runs) {
     RunRefs all;
     for (const auto& run : runs) all.push_back(&run);
@@ -115,8 +120,7 @@ std::optional<Evidence> slowdown_of(const RunRefs& runs, const RunRefs& referenc
 // `runs` must have a failure.
 Evidence failure_evidence(const RunRefs& runs) {
     const RunRecord& latest = **std::ranges::find_if(runs, attempt_failed);
-    const auto shown =
-        newest_of(runs, std::max(leading_failures(runs).size(), 2 * long_failure_streak));
+    const auto shown = failing_stretch(runs);
     return about_kind_of(
         latest, {{"failed", fmt::format("{} of the last {}", failures_in(shown), shown.size())},
                  {"latest job", rowq::to_string(latest.job)},
@@ -129,7 +133,7 @@ std::optional<Finding> compare_host(const RunRefs& own, const RunRefs& all, Time
     const bool fails = mostly_fail(own) && jobs_in(own) >= current_runs;
     if (!fails && !notable_run_time(own, now)) return std::nullopt;
     const auto host = own.front()->host();
-    const auto current = newest_of(own, fails ? 2 * long_failure_streak : own.size());
+    const auto current = fails ? failing_stretch(own) : own;
     std::set<std::pair<std::string_view, std::string_view>> kinds;
     for (const auto* run : current) {
         if (!fails || attempt_failed(run)) kinds.emplace(run->queue, run->kind);
@@ -138,8 +142,10 @@ std::optional<Finding> compare_host(const RunRefs& own, const RunRefs& all, Time
     std::erase_if(peers, [&](const auto* run) {
         return !kinds.contains({run->queue, run->kind}) || run->host() == host;
     });
-    // Hosts that have stopped before the trouble began prove nothing.
-    if (peers.empty() || peers.front()->ended_at < current.back()->ended_at) return std::nullopt;
+    // Hosts that have stopped long ago, or before the trouble began, prove nothing.
+    if (peers.empty() ||
+        peers.front()->ended_at < std::max(current.back()->ended_at, now - problem_memory))
+        return std::nullopt;
     const auto on_host = [&](Evidence facts) {
         facts.insert(facts.begin(), {"host", host});
         return facts;

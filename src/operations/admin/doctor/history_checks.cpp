@@ -127,8 +127,7 @@ void check_history(Examination& exam) {
         return;
     if (access == control::TableAccess::denied)
         return exam.skip(
-            "the database user may not read the history",
-            "GRANT SELECT ON rowq_history TO this user");
+            "the database user may not read the history", sql::grant_reading(sql::history_table));
     exam.add(
         {"history_missing",
          Severity::warning,

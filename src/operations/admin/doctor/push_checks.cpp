@@ -56,8 +56,7 @@ void check_ids(Examination& exam) {
         if (as_integer(found.at(0, 1)) == 0)
             add_missing_push_grant(exam, "GRANT USAGE ON SEQUENCE " + sequence);
     }
-    const auto grant =
-        sequence.empty() ? "" : "GRANT SELECT ON SEQUENCE " + sequence + " TO this user";
+    const auto grant = sequence.empty() ? "" : sql::grant_reading(sequence);
     for (const auto& probe : exam.queries().id_probes(t, sequence))
         exam.run(
             probe.problem.check, [&] { exam.add(probe); }, grant);

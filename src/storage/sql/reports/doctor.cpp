@@ -90,6 +90,10 @@ std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t)
         "EXPLAIN DELETE FROM " + t.name + " WHERE false"};
 }
 
+std::string grant_reading(std::string_view name) {
+    return "GRANT SELECT ON " + std::string(name) + " TO this user";
+}
+
 std::string insert_privilege_test(const TableSql& t) {
     const auto payload = t.column(Role::payload);
     return "EXPLAIN INSERT INTO " + t.name + " (" + payload + ") SELECT " + payload + " FROM " +

@@ -202,6 +202,9 @@ public:
 // A statement without effect that fails if the user may not insert jobs. Needs a payload column.
 [[nodiscard]] std::string insert_privilege_test(const TableSql& t);
 
+// The fix for a check that may not read a table or a sequence.
+[[nodiscard]] std::string grant_reading(std::string_view name);
+
 // A privilege that workers need for a feature.
 struct FeaturePrivilege {
     std::string_view feature;

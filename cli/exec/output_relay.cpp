@@ -12,6 +12,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <future>
 #include <mutex>
 #include <stdexcept>
 #include <string_view>
@@ -26,6 +27,7 @@ namespace {
 // This much is kept from each end of the output, because the cause of a failure may be at either.
 constexpr std::size_t kept_stderr_bytes = 256 * 1024;
 constexpr std::size_t max_open_line = 65'536;
+constexpr std::chrono::milliseconds give_up_interval{500};
 
 } // namespace
 
@@ -127,7 +129,7 @@ OutputRelay::Result OutputRelay::finish(const std::function<bool()>& give_up) {
     if (state_->pipe) ioctl(state_->pipe.get(), FIONREAD, &unread);
     const auto total = state_->bytes_read + static_cast<std::uint64_t>(unread);
     const auto is_over = [&] { return state_->bytes_passed >= total || !state_->pipe; };
-    while (!state_->progressed.wait_for(lock, std::chrono::milliseconds(500), is_over)) {
+    while (!state_->progressed.wait_for(lock, give_up_interval, is_over)) {
         if (give_up()) break;
     }
     Result result{
@@ -136,7 +138,19 @@ OutputRelay::Result OutputRelay::finish(const std::function<bool()>& give_up) {
     state_->finished = true;
     const auto rest = state_->take_ready("");
     lock.unlock();
-    if (result.status == Status::passed_on) result.status = state_->pass_on(rest);
+    if (rest.empty() || result.status != Status::passed_on) return result;
+
+    std::packaged_task<Status()> write([state = state_, rest] { return state->pass_on(rest); });
+    auto written = write.get_future();
+    try {
+        std::thread(std::move(write)).detach();
+    } catch (const std::system_error&) {
+        return result; // the job's log has the line
+    }
+    while (written.wait_for(give_up_interval) != std::future_status::ready) {
+        if (give_up()) return {Status::abandoned, std::move(result.text)};
+    }
+    result.status = written.get();
     return result;
 }
 

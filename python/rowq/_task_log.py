@@ -35,7 +35,8 @@ def capture_task_logs() -> None:
         if isinstance(about := fields.get("rowq"), dict) and "id" in about:
             fields["rowq_id"] = about["id"]
         call_handlers(self, record)
-        if delivery and job:
+        # Libraries put tokens into debug lines, which an application may hide by a handler's level.
+        if delivery and job and record.levelno >= logging.INFO:
             # The application's handlers report a malformed record. A forked child has no job.
             with contextlib.suppress(Exception):
                 delivery.log(_formatter.format(copy.copy(record)))

@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 namespace rowq {
 
 PushResult push_again(
@@ -19,13 +17,12 @@ PushResult push_again(
             fmt::format(
                 "{} is {}, so it would run twice: wait until it has finished, or cancel it", name,
                 to_string(row->job.state)));
-    const auto runs = jobs.history({.filter = {.job = job}}).runs;
+    const auto runs = jobs.history({.filter = {.job = job}, .limit = 1}).runs;
     if (runs.empty())
         throw Error(
             ErrorCode::not_found,
             fmt::format("the history has no record of {}: push a new job instead", name));
-    const auto complete = std::ranges::find(runs, false, &RunRecord::payload_truncated);
-    return push_again(broker, table, complete != runs.end() ? *complete : runs.front());
+    return push_again(broker, table, runs.front()); // an older one may be of a job that had its id
 }
 
 } // namespace rowq

@@ -151,7 +151,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, payload, retry_after
+-- claim -> lock, id, attempt, json column, payload, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -192,7 +192,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, payload, retry_after
+-- claim -> lock, id, attempt, json column, payload, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -230,7 +230,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, payload, retry_after
+-- claim -> lock, id, attempt, json column, payload, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;
@@ -261,7 +261,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, crashed attempt
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -308,7 +308,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, due time, payload, retry_after
+-- claim -> lock, id, json column, payload, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload`,
     `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -392,10 +392,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
-    `id` = @rowq_id;
+    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -436,10 +436,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
-    `id` = @rowq_id;
+    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -477,10 +477,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
+    AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -508,7 +508,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -610,10 +610,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -652,10 +652,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -692,10 +692,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, partition key, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, CAST(`account` AS char), `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
-    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+    `retry_after`, CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after`
+    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -723,7 +723,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -776,10 +776,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
-    `id` = @rowq_id;
+    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 now, ?2 excluded ids, ?3 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -818,10 +818,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON
-    `id` = @rowq_id;
+    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -857,10 +857,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, due time, headers, payload, priority, retry_after
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    `retry_after`, `headers`, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
+    AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -898,7 +898,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 

@@ -34,6 +34,16 @@ DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
+
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
@@ -100,7 +110,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt, created_at
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
     FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
     `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
@@ -108,7 +118,7 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`
     `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
     BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, crashed attempt, created_at
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
     FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
     (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
@@ -122,7 +132,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
@@ -138,6 +148,14 @@ DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -172,7 +190,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
     ORDER BY `retry_after`, `id` LIMIT ?5;
@@ -199,7 +217,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
@@ -210,7 +228,7 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, due time, payload
+-- claim: ?1 ids, ?2 expiry -> id, json column, payload
 SELECT `id`, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
@@ -225,6 +243,14 @@ DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -280,7 +306,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -309,9 +335,9 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
-SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
-    AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
+    `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -326,6 +352,14 @@ UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2..
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -387,7 +421,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -411,11 +445,11 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, queue, payload
-SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN
-    (?1...) AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, queue, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `priority` + 0, `payload` FROM `jobs`
+    WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
@@ -467,6 +501,14 @@ UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2..
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -528,7 +570,7 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -538,7 +580,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     ?3) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
     '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -555,9 +597,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
-SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
-    AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
+    `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -572,6 +614,14 @@ UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2..
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -618,7 +668,7 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -701,7 +751,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -710,7 +760,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR
     UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -725,9 +775,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
-SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id`
-    IN (?1...) AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `priority` + 0, `payload` FROM
+    `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -741,6 +791,14 @@ DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -775,7 +833,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
     IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -803,7 +861,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -829,11 +887,11 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
-SELECT `id`, `attempt` - 1, `retry_after`, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...)
-    AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `account`, `priority` + 0, `payload` FROM `jobs` WHERE
+    `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
@@ -891,6 +949,14 @@ UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2..
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
@@ -946,7 +1012,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL
@@ -954,7 +1020,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, version, crashed attempt, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
     COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
@@ -968,9 +1034,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
-SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
-    AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
+    `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -984,6 +1050,14 @@ DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?
 
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` WHERE `id` IN
+    (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED) <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1029,7 +1103,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?4;
@@ -1089,14 +1163,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, created_at
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
     AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
     (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY
     rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, created_at
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
     AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR
     `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
@@ -1127,6 +1201,16 @@ DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
 -- ack: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1231,6 +1315,16 @@ DELETE `main`.`Two "Words"` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...
 -- ack: ?1 ids -> id, token
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `main`.`Two "Words"`
+    WHERE `The "Id"` IN (?1...) AND (`The "Id"`, `lease end`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
+
+-- ack: ?1 ids, ?2 tokens, ?3 limit
+SELECT (SELECT NULL UNION ALL SELECT NULL FROM DUAL WHERE (SELECT count(*) FROM `main`.`Two "Words"`
+    WHERE `The "Id"` IN (?1...) AND (`The "Id"`, `lease end`) IN (?2(...)) FOR UPDATE SKIP LOCKED)
+    <> ?3);
 
 -- retry: ?1 id, ?2 token
 UPDATE `main`.`Two "Words"` SET `lease end` = NULL WHERE `The "Id"` = ?1 AND `lease end` = ?2;

@@ -50,7 +50,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, payload, crashed attempt
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `payload`, `retry_after` FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
@@ -82,7 +82,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, crashed attempt
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -107,7 +107,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, due time, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, json column, payload, crashed attempt
 SELECT `id`, `retry_after`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS
     rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
     `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
@@ -158,19 +158,19 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
-    `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
-    `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER
-    BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
-    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND `retry_after` <=
-    ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs`
-    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
-    (?3...), true) AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE
-    SKIP LOCKED;
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
+    = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
+    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND @rowq_group_taken = 1 ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -222,18 +222,19 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
-    `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
-    `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT
-    `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at`
-    IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs`
-    AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND
-    `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
-    END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, queue, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
+    = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
+    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -306,17 +307,18 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
-    true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <=
-    ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
+    LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN
-    (?4...), true) FOR UPDATE SKIP LOCKED;
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3
+    AND COALESCE(`id` NOT IN (?4...), true) FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -343,7 +345,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -370,13 +372,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -403,7 +405,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -479,12 +481,13 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, partition key, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `payload`, `priority`,
-    `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
-    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN
-    (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `priority` + 0,
+    `payload`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
+    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
+    LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -511,7 +514,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -538,19 +541,20 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
-    `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
-    `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND
-    `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
-    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND
-    `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT
-    1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `account` =
-    ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
+    = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `account` = ?3 AND `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN
+    NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `account` = ?3 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS
+    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?2 AND `account` = ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -611,12 +615,12 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, due time, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?3 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
+    `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN
+    (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -653,7 +657,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, version, crashed attempt
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 

@@ -40,6 +40,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
@@ -119,17 +134,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, crashed attempt
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, payload, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
@@ -142,7 +157,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
     SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, payload, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
@@ -171,6 +186,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -214,7 +244,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5;
@@ -241,7 +271,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT *
@@ -249,7 +279,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "re
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, crashed attempt
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
     "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
@@ -262,7 +292,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, json column, payload, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -275,7 +305,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
     rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, json column, payload, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -308,6 +338,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -350,7 +395,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after"
@@ -389,7 +434,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -403,9 +448,9 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
-    c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7
-    FROM rowq_taken ORDER BY o0, o1, o2;
+    AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority"
+    AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
+    c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -423,6 +468,22 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
     SKIP LOCKED;
+
+-- ack: $1 now, $2 ids, $3 tokens, $4 limit
+WITH rowq_held AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING 1)
+    SELECT CAST(CASE WHEN count(*) <> $4 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -496,7 +557,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, awaited, payload, version, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -513,8 +574,9 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     END, "locked_until" = $4 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5,
-    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1,
-    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    "priority" + 0 AS c6, "payload" AS c7, "priority" AS c8, "retry_after" AS c9, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
+    ORDER BY o0, o1, o2;
 
 -- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
@@ -569,6 +631,22 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
     SKIP LOCKED;
+
+-- ack: $1 now, $2 ids, $3 tokens, $4 limit
+WITH rowq_held AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING 1)
+    SELECT CAST(CASE WHEN count(*) <> $4 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -637,7 +715,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -660,7 +738,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, crashed attempt
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
@@ -670,7 +748,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -699,11 +777,11 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM
     rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
     rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
-    rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7,
+    "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
@@ -717,9 +795,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
     "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
     OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority"
-    AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS
-    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5,
+    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
+    ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -737,6 +816,22 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
     SKIP LOCKED;
+
+-- ack: $1 now, $2 ids, $3 tokens, $4 limit
+WITH rowq_held AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING 1)
+    SELECT CAST(CASE WHEN count(*) <> $4 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -791,7 +886,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -892,7 +987,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -907,13 +1002,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
     UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, crashed attempt
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until"
     <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR
     NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -933,11 +1028,12 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5, "payload" AS
+    c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
+    o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR
@@ -948,9 +1044,9 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4,
-    "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER
-    BY o0, o1, o2;
+    "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS
+    c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7,
+    c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -967,6 +1063,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1010,7 +1121,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -1056,7 +1167,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1073,9 +1184,9 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
     = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
     rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "priority" + 0 AS c5, "payload" AS
+    c6, "priority" AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -1133,6 +1244,22 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
     SKIP LOCKED;
+
+-- ack: $1 now, $2 ids, $3 tokens, $4 limit
+WITH rowq_held AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING 1)
+    SELECT CAST(CASE WHEN count(*) <> $4 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1197,7 +1324,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1211,13 +1338,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version, crashed attempt
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
     UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1236,11 +1363,12 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS
-    c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
@@ -1250,9 +1378,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
     "locked_until" = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
     OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority"
-    AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS
-    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5,
+    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
+    ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1269,6 +1398,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1329,7 +1473,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, crashed attempt
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1406,7 +1550,7 @@ SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) A
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
@@ -1418,7 +1562,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
     "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
     IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR
@@ -1445,6 +1589,21 @@ WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS big
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING 1) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job
+    is locked or has lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1570,6 +1729,22 @@ WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING (SELECT * FROM unnes
 -- ack: $1 ids -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
     uuid[])) FOR UPDATE SKIP LOCKED;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (DELETE FROM "main"."Two ""Words""" USING (SELECT * FROM unnest(CAST($1 AS
+    uuid[]), CAST($2 AS timestamp without time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
+    rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING 1) SELECT
+    CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has lost its lease, so the
+    settlement is repeated' END AS integer) FROM rowq_held;
+
+-- ack: $1 ids, $2 tokens, $3 limit
+WITH rowq_held AS (SELECT 1 FROM "main"."Two ""Words""" AS rowq_row JOIN (SELECT * FROM
+    unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp without time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "The ""Id"""
+    BETWEEN rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED) SELECT CAST(CASE WHEN count(*) <> $3 THEN 'rowq: a job is locked or has
+    lost its lease, so the settlement is repeated' END AS integer) FROM rowq_held;
 
 -- retry: $1 id, $2 token
 UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = $1 AND "lease end" IS NOT

@@ -135,6 +135,8 @@ TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
         "succeeded");
     EXPECT_EQ(newest().priority, 3);
     EXPECT_NE(newest().headers.find("\"a\""), std::string::npos);
+    session().run("ALTER TABLE rowq_jobs ADD COLUMN tenant text");
+    EXPECT_THROW(push_again(*client, *table, newest()), Error);
 }
 
 TEST_P(RunHistory, has_the_jobs_of_a_batch_and_those_with_results) {
@@ -263,6 +265,11 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     session().run("UPDATE rowq_jobs SET attempt = 2");
     admin->delete_job(dead_letter);
     EXPECT_EQ(newest().payload, std::nullopt);
+    push("x", {}, "private");
+    drain(
+        [](const std::string&) { throw JobFailure("exit status 65", drop(), "secret"); },
+        "private");
+    EXPECT_EQ(newest().error, "exit status 65");
     admin->reset_history("off");
     EXPECT_EQ(run_in("off").queue, "off");
     EXPECT_EQ(admin->history_settings().size(), 2U);

@@ -45,6 +45,7 @@ std::vector<WorkerInfo> decode_heartbeats(const db::Result& rows) {
 // Takes the worker and the start from the heartbeat that shows the job's latest start after `since`.
 void name_crashed_worker(RunRecord& crash, std::span<const WorkerInfo> workers, Timestamp since) {
     crash.worker.clear();
+    since -= std::chrono::milliseconds(50); // a heartbeat has rounded times, by another clock
     for (const auto& worker : workers) {
         for (const auto& subscription : worker.subscriptions) {
             const auto running =
@@ -107,6 +108,8 @@ std::shared_ptr<history::Record> finish_record(Job& job, const Clock& clock) noe
     }
     if (!decision.termination)
         run.error = decision.failure ? decision.failure->message : why_released(decision.reason);
+    // After its first words, an error quotes the handler's output or exception.
+    if (job.log_limit() == 0) run.error = run.error.substr(0, run.error.find_first_of(":\n"));
     job.record->recorder->finish(
         *job.record, lifecycle::recorded_as(decision.event()).value(), clock.now());
     return decision.event() == lifecycle::Event::release ? nullptr : job.record;

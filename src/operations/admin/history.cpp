@@ -211,6 +211,17 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
             described,
             "the history does not have the job's whole payload: push the job yourself, and raise the "
             "history's payload limit for later jobs");
+    const auto target = detail::admin::Source(broker, described, {}).open();
+    for (const auto& column : target.catalog.columns) {
+        if (column.computed || column.default_value.value_or("NULL") != "NULL" ||
+            target.table.find_named(column.name) != nullptr)
+            continue;
+        detail::admin::reject_history_call(
+            described,
+            fmt::format(
+                "the history does not keep the column {}, so the new job would lack its value: push the job yourself",
+                column.name));
+    }
     PushOptions options{.priority = run.priority, .partition_key = run.partition_key};
     if (!run.kind.empty()) options.kind = run.kind;
     if (run.headers != "{}") options.headers = run.headers;

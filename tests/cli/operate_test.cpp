@@ -49,7 +49,7 @@ TEST_P(Operate, pauses_explains_and_resumes_a_queue) {
     EXPECT_TRUE(eventually_prints("rowq explain 1 --json", R"("code":"running")"));
 
     ASSERT_EQ(run("touch go").status, 0);
-    EXPECT_TRUE(eventually_prints("rowq explain 1", "missing: "));
+    EXPECT_TRUE(eventually_prints("rowq explain 1", "The job succeeded"));
     worker->signal(SIGTERM);
     EXPECT_EQ(worker->wait().status, 0);
 }

@@ -4,6 +4,7 @@
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/diagnosis.hpp>
+#include <rowq/history.hpp>
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
 #include <rowq/schedule.hpp>
@@ -50,12 +51,15 @@ struct JobQuery {
     std::size_t limit = 20;        ///< jobs per page: 1 to 10,000
     std::string cursor = {};       ///< JobPage::next_cursor of the previous page; empty: the start
     std::size_t payload_bytes = 0; ///< how much of each payload to read; 0: none
+    /// Called between the statements of a long search, with the number of rows that did not match. If
+    /// it returns false, the page ends there. Default: the search goes on until the page is full.
+    std::function<bool(std::int64_t searched_rows)> progress = {};
 };
 
 /// One page of jobs.
 struct JobPage {
     Timestamp now = {}; ///< the database's time
-    /// May be short or empty before the end, because one call examines a bounded number of rows.
+    /// Short before the end only if JobQuery::progress has said so, or jobs have changed meanwhile.
     std::vector<JobInfo> jobs = {};
     std::string next_cursor = {}; ///< opaque and URL-safe; empty on the last page
 };
@@ -167,11 +171,29 @@ public:
         const std::optional<std::string>& queue = {},
         std::chrono::minutes period = std::chrono::minutes(60)) const;
 
-    /// Returns the run time and failures of each queue and kind that had runs, in name order and at
-    /// most 5,000. Workers report every 5 s. Needs the control tables.
-    /// @param period 1 min to 24 h, ending with the current minute.
-    [[nodiscard]] std::vector<RunStats> run_stats(
-        std::chrono::minutes period = std::chrono::minutes(60)) const;
+    /// @name The history of runs
+    /// These need the control tables. See docs/operate/history.md.
+    /// @{
+
+    /// Returns one page of records, newest first. Indexes serve the filters by job, kind, outcome and
+    /// time. For the others, it reads back in time until the page is full.
+    [[nodiscard]] RunPage history(const RunQuery& query = {}) const;
+
+    /// Sums up the number, failures, run times and wait times of the recorded runs.
+    [[nodiscard]] RunStatsReport run_stats(const RunStatsQuery& query = {}) const;
+
+    /// Returns the settings that are in effect, with every member set: first those of the table, then
+    /// those of each queue that has its own.
+    [[nodiscard]] std::vector<HistorySettings> history_settings() const;
+
+    /// Changes the members that are set, for all processes within 2 s. Existing records keep their
+    /// payloads and logs.
+    void set_history(const HistorySettings& changes) const;
+
+    /// Lets a queue follow the table's settings again or, without a queue, the table the defaults.
+    void reset_history(const std::string& queue = {}) const;
+
+    /// @}
 
     /// Lists the live processes that subscribe to this table. Needs the control tables.
     [[nodiscard]] std::vector<WorkerInfo> workers() const;
@@ -337,5 +359,12 @@ public:
 private:
     std::shared_ptr<const detail::admin::Source> source_;
 };
+
+/// Looks a finished job up in the history, and enqueues a new job like it. Thread safe.
+///
+/// @throws Error `not_found` if the history has no record of the job, `invalid_config` if the job has
+///   not finished, and otherwise as the overload that takes a RunRecord.
+ROWQ_API PushResult
+push_again(Broker& broker, const AnyTable& table, const Id& job, const AdminOptions& options = {});
 
 } // namespace rowq

@@ -40,6 +40,7 @@ from ._errors import (
 from ._option_types import DeclaredWorkerOptions
 from ._options import declared
 from ._replay import class_path, is_final
+from ._task_log import capture_task_logs
 from ._values import Duration, encode, microseconds
 from ._waiting import in_thread
 
@@ -179,6 +180,7 @@ class Worker:
             forward_log(self._engine)
         self._process = os.getpid()
         _running.add(self)
+        capture_task_logs()
         self._threads = 1
         _spawn(self._watch, mode, control)
         _spawn(self._tick)
@@ -307,7 +309,7 @@ class Worker:
             self._native.request_stop()
             self._loop_was_woken = False
             for unstarted, _ in [(job, handler), *self._for_loop]:
-                unstarted.snooze(0)
+                unstarted.release()
 
     def _start_coroutines(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop_was_woken = False
@@ -365,7 +367,7 @@ class Worker:
         except Exception as invalid:
             error = invalid
         if isinstance(error, (Snooze, Suspended, Interrupted)) and not is_final(error):
-            return job.snooze(max(delay, 0))
+            return job.release() if isinstance(error, Interrupted) else job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
         retried = isinstance(
             error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)

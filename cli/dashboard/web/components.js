@@ -60,11 +60,11 @@ export const notice = (tone, ...content) =>
 export const button = (label, onclick, { kind, name } = {}) =>
     h('button', { type: 'button', class: kind, 'aria-label': name, onclick }, label);
 
-/** Links of which one is current. Each choice is {label, href, current}. */
+/** Links of which one is current. Each choice is {label, href, current}, and may have `onclick`. */
 export const tabs = (name, choices) =>
     h('nav.tabs', { 'aria-label': name },
-        choices.map(({ label, href, current }) =>
-            h('a', { href, 'aria-current': current && 'true', 'data-key': href }, label)));
+        choices.map(({ label, href, current, onclick }) =>
+            h('a', { href, onclick, 'aria-current': current && 'true', 'data-key': href }, label)));
 
 /** A list of [name, value] pairs. Pairs without a value are left out. */
 export const facts = (pairs) =>
@@ -112,3 +112,7 @@ export const queueSelect = (info, queues, selected, onchoose) =>
         (name) => queueName(name, info));
 
 export const kindLink = (kind) => h('a.name', { href: url('jobs', { kind }) }, kind);
+
+/** Leads to the charts of a kind, or of the jobs without one. */
+export const kindChartsLink = (kind, queue = null) =>
+    h('a.name', { href: url('kind', { kind, queue }) }, kind || '(no kind)');

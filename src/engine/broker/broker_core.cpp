@@ -40,6 +40,7 @@ void apply_max_in_flight(const consume::SubscriptionConfig& config) {
         options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
     const std::size_t limit = options.max_in_flight.value_or(0);
     if (limit == 0 || options.workers == 0) return;
+    if (options.inbox && options.workers == consume::Inbox::unknown_workers) return;
     options.workers = std::min(options.workers, limit);
     if (!config.handler.call_batch) return;
     options.batch = std::min(options.batch.value_or(default_batch_size), limit / options.workers);
@@ -215,6 +216,11 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
              config.table.declared_lease().value_or(options_.lease))});
     const auto catalog = opened.queue.schema->catalog();
     config.table.match_columns(catalog);
+    auto& recorder = recorders_[config.table.name()];
+    if (!recorder)
+        recorder = std::make_shared<history::Recorder>(*database_, config.table, catalog);
+    config.recorder = recorder;
+    component_->record_in(config.table, recorder);
     TableSpec declared = config.table;
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);

@@ -690,6 +690,7 @@ TEST_P(LongDrill, a_job_delays_itself_and_starts_again_for_ever) {
     keep_history();
     work_with([](const std::string& payload) { return payload == "1" ? snooze(20s) : ack(); });
     for (int round = 1; round <= 100; ++round) {
+        sql("UPDATE rowq_history SET ended_us = ended_us - 20000000");
         sql("UPDATE jobs SET retry_after = now() WHERE id = 1");
         await_records("outcome = 'snoozed'", round);
     }

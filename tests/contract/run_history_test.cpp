@@ -306,6 +306,18 @@ TEST_P(RunHistoryOfLeases, is_paged_searched_and_summed) {
     EXPECT_EQ(admin->run_stats({.by_kind = false, .interval = 1s}).stats.size(), 4U);
 }
 
+TEST_P(RunHistoryOfLeases, is_searched_in_several_statements) {
+    add_records(24'000);
+    int reports = 0;
+    const auto page =
+        admin->history({.filter = {.search = "24000"}, .limit = 1, .progress = [&](Timestamp) {
+                            return ++reports > 0;
+                        }});
+    ASSERT_EQ(page.runs.size(), 1U);
+    EXPECT_EQ(page.runs[0].job, Id(24'000));
+    EXPECT_GT(reports, 0);
+}
+
 TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
     add_records(6'000);
     const auto shrinks_to = [&](const HistorySettings& bounds, int records) {

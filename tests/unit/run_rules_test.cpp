@@ -119,6 +119,13 @@ TEST_F(JudgedRuns, a_job_loops_until_it_makes_progress) {
     }
 }
 
+TEST_F(JudgedRuns, a_job_may_poll_for_some_minutes) {
+    add(200, {.job = 1, .outcome = Ending::snoozed});
+    EXPECT_EQ(rules.judge_job(runs).value().severity, Severity::info);
+    rules.now += 30 * rules.options.max_due_age;
+    EXPECT_EQ(rules.judge_job(runs).value().severity, Severity::warning);
+}
+
 TEST_F(JudgedRuns, random_failures_and_run_times_are_no_problem) {
     std::mt19937 random(1);
     for (int i = 0; i < 2'000; ++i) {

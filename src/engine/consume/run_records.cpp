@@ -138,7 +138,8 @@ void complete_record(Job& job, const Error* failure) noexcept try {
 bool has_unrecorded_crash(
     const Content& job, std::span<const sql::StoredRun> records, bool never_failed) {
     bool is_covered = never_failed;
-    for (const auto& [run, writer] : records) {
+    for (const auto& record : records) {
+        const auto& run = record.run;
         if (run.outcome == RunOutcome::redriven)
             return job.lease_expired || is_covered || job.attempt == 2;
         const bool may_end_attempt = is_failure(run.outcome) ||

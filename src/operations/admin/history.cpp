@@ -11,8 +11,6 @@ namespace rowq::detail::admin {
 
 namespace {
 
-constexpr Timestamp::duration one_tick{1};
-
 [[noreturn]] void reject_history_call(const TableSpec& table, std::string_view text) {
     throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
 }
@@ -52,25 +50,28 @@ public:
         ranges_ = sql::ranges_for(filter_);
     }
 
-    // Reads ever longer stretches, so that the first page is quick and no statement runs into its timeout.
+    // Takes several statements, so that a search reports progress and none runs into its timeout.
     RunPage page(const RunQuery& query) {
-        constexpr std::int64_t first_stretch = 1'000, longest_stretch = 250'000;
+        constexpr std::size_t spare_rows = 8,
+                              max_rows = 256; // each checkpoint takes about 1 ms to reach
         RunPage page{.now = target_.now, .oldest = time_of({}, From::oldest, 0)};
-        const Timestamp first = ranges_.front().first;
         RunCursor cursor = parsed(query.cursor);
         if (cursor.time > ranges_.front().last) cursor = {ranges_.front().last};
-        for (auto records = first_stretch;; records = std::min(4 * records, longest_stretch)) {
-            const Timestamp reached = limit_ranges(first, cursor.time, records);
-            for (auto& [run, writer] :
-                 newest(query.limit + 1 - page.runs.size(), query.with_contents, cursor.writer)) {
-                if (page.runs.size() == query.limit) return continued_at(std::move(page), cursor);
+        for (auto rows = std::min(query.limit + spare_rows, max_rows);;
+             rows = std::min(2 * rows, max_rows)) {
+            auto records = newest(rows, query.with_contents, cursor);
+            for (auto& [run, writer, is_checkpoint] : records) {
+                if (!is_checkpoint && page.runs.size() == query.limit)
+                    return continued_at(std::move(page), cursor);
                 cursor = {run.ended_at, writer};
+                if (is_checkpoint) continue;
                 run.job = canonical_id(target_, run.job).value_or(run.job);
                 page.runs.push_back(std::move(run));
             }
-            if (reached == first) return page;
-            cursor = {reached - one_tick};
-            if (page.runs.size() == query.limit || (query.progress && !query.progress(reached)))
+            if (records.size() < rows) return page;
+            const bool is_searching = std::ranges::any_of(records, &sql::StoredRun::is_checkpoint);
+            if (is_searching && (page.runs.size() == query.limit ||
+                                 (query.progress && !query.progress(cursor.time))))
                 return continued_at(std::move(page), cursor);
         }
     }
@@ -79,11 +80,11 @@ public:
         constexpr std::int64_t max_records = 200'000;
         auto& range = ranges_.front();
         if (ranges_.size() > 1) range.column = {}; // one statement must see all outcomes
-        ranges_.resize(1);
-        const Timestamp since = limit_ranges(
-            filter_.since.value_or(target_.now - std::chrono::hours(1)), range.last, max_records);
+        range.first = filter_.since.value_or(target_.now - std::chrono::hours(1));
+        range.first = time_of(range, From::newest, max_records).value_or(range.first);
         return {
-            target_.now, since, sql::HistorySql::read_stats(read(sql_.select_stats(range, query)))};
+            target_.now, range.first,
+            sql::HistorySql::read_stats(read(sql_.select_stats(range, query)))};
     }
 
 private:
@@ -121,28 +122,20 @@ private:
         return sql::HistorySql::read_time(read(sql_.select_time(range, end, skipped)));
     }
 
-    // Sets the ranges to the latest part of the period in which none has more than about `records`. Returns its start.
-    Timestamp limit_ranges(Timestamp first, Timestamp last, std::int64_t records) {
-        for (auto& range : ranges_) {
-            range.first = first;
-            range.last = last;
-            first = time_of(range, From::newest, records).value_or(first);
-        }
-        for (auto& range : ranges_) range.first = first;
-        return first;
-    }
-
     [[nodiscard]] std::vector<sql::StoredRun> newest(
-        std::size_t limit, bool with_contents, std::int64_t before_writer) const {
+        std::size_t limit, bool with_contents, const RunCursor& before) const {
         std::vector<sql::StoredRun> all;
-        for (const auto& range : ranges_)
+        for (auto range : ranges_) {
+            range.last = before.time;
             std::ranges::move(
                 sql::HistorySql::read(
-                    read(sql_.select(range, filter_, limit, with_contents, before_writer))),
+                    read(sql_.select(range, filter_, limit, with_contents, before.writer))),
                 std::back_inserter(all));
+        }
         std::ranges::sort(all, std::greater(), [](const auto& one) {
             return std::pair(one.run.ended_at, one.writer);
         });
+        all.resize(std::min(all.size(), limit)); // beyond this, a range may have unread records
         return all;
     }
 

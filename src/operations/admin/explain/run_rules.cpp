@@ -265,14 +265,17 @@ std::optional<Finding> RunRules::judge_job(const Runs& runs) const {
             "this job is always interrupted before it can finish, and starts again",
             "restart its workers less often, give them a longer grace period, or divide the job into steps");
     const auto& snoozes = by_outcome[snoozed];
-    if (snoozes.size() >= runs_per_subject / 2 ||
-        (snoozes.size() >= repeated_snoozes &&
-         is_very_long(now - snoozes.back()->ended_at, options)))
-        return loop(
-            "snooze_loop", snoozed,
-            "this job keeps snoozing, which uses no attempts, so nothing ends it",
-            "check what its handler waits for, or cancel the job; for a long wait, use an event or a longer snooze");
-    return std::nullopt;
+    if (snoozes.size() < repeated_snoozes) return std::nullopt;
+    const auto duration = now - snoozes.back()->ended_at;
+    if (snoozes.size() < runs_per_subject / 2 && !is_very_long(duration, options))
+        return std::nullopt;
+    auto finding = loop(
+        "snooze_loop", snoozed,
+        "this job keeps snoozing, which uses no attempts, so nothing ends it",
+        "check what its handler waits for, or cancel the job; for a long wait, use an event or a longer snooze");
+    // A healthy job may poll every second for some minutes.
+    if (!is_very_long(2 * duration, options)) finding.severity = Severity::info;
+    return finding;
 }
 
 // The retries of a few bad jobs can outnumber all other runs, so rates are those of first attempts.

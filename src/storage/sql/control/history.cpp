@@ -206,8 +206,12 @@ Statement HistorySql::select(
     std::int64_t before_writer) const {
     const Sql follows_cursor = "(ended_us < " + Sql::value(microseconds_of(range.last)) +
                                " OR writer < " + Sql::value(before_writer) + ")";
-    const Sql text = Sql("SELECT ") + summary_columns + (with_contents ? content_columns : "") +
-                     from(range) + and_unindexed({matches(filter), follows_cursor}) +
+    const Sql wanted = conjunction({"true", matches(filter)});
+    // The modulus is prime, so that regular times are sampled evenly.
+    const Sql is_selected = "(" + wanted + " OR (ended_us % 997 + writer) % 997 = 0)";
+    const Sql text = "SELECT CASE WHEN " + wanted + " THEN 0 ELSE 1 END, " + summary_columns +
+                     (with_contents ? content_columns : "") + from(range) +
+                     and_unindexed({is_selected, follows_cursor}) +
                      " ORDER BY ended_us DESC, writer DESC LIMIT " +
                      Sql::value(static_cast<std::int64_t>(limit));
     return text.build(control_.dialect());
@@ -222,6 +226,7 @@ std::vector<StoredRun> HistorySql::read(const db::Result& rows) {
         const auto number = [&] {
             return std::clamp<std::int64_t>(as_integer(*next++).value_or(0), 0, INT32_MAX);
         };
+        runs[i].is_checkpoint = number() != 0;
         run.ended_at = clamped_time<std::chrono::microseconds>(*next++);
         runs[i].writer = number();
         run.job = text();

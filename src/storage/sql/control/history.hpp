@@ -17,6 +17,7 @@ namespace rowq::detail::sql {
 struct StoredRun {
     RunRecord run;
     std::int64_t writer = 0;
+    bool is_checkpoint = false; // it does not meet the filter; see HistorySql::select()
 };
 
 // Records that an index has in the order of their times: all, or those of a job, a kind or an outcome.
@@ -44,6 +45,9 @@ public:
 
     // Selects the newest records of the range that meet the filter. Of those at the time `range.last`, it takes
     // only those of writers below `before_writer`.
+    //
+    // A filter that nothing meets would make one statement read the whole range. So about one in a thousand of the
+    // other records is selected too, as a checkpoint. `limit` then bounds the work, and the caller can go on from there.
     [[nodiscard]] Statement select(
         const HistoryRange& range, const RunFilter& filter, std::size_t limit, bool with_contents,
         std::int64_t before_writer = INT32_MAX) const;

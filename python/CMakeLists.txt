@@ -19,7 +19,8 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(clients REQUIRED IMPORTED_TARGET sqlite3 libmariadb)
 
 nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
-    native/module.cpp native/engine.cpp native/worker.cpp native/worker_plan.cpp)
+    native/module.cpp native/engine.cpp native/outcome_notices.cpp native/worker.cpp
+    native/worker_plan.cpp)
 set_target_properties(_native PROPERTIES UNITY_BUILD ON)
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)

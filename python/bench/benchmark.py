@@ -78,7 +78,7 @@ def measure(command, push, jobs, **variables):
 
 
 def measure_rowq(server, kind, jobs):
-    database = rowq._app.new_engine(server, "unused", is_temporary=True)
+    database = rowq._connector.new_engine(server, "unused", is_temporary=True)
     with contextlib.closing(rowq.App(database.url)) as client:
         task = client.external(kind)
         return measure(

@@ -35,7 +35,8 @@ Engine::Engine(std::string url, const std::string& table, Config config, bool is
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();
-        broker_ = test_broker_ = std::make_shared<TestBroker>(*temporary_, options);
+        broker_ = test_broker_ =
+            std::make_shared<TestBroker>(*temporary_, broker_options().observer(test_notices));
     } else {
         broker_ = std::make_shared<Broker>(url_, options);
     }

@@ -1,6 +1,8 @@
 // What a Python App needs of rowq. Knows nothing of Python, so it may run without the GIL.
 #pragma once
 
+#include "outcome_notices.hpp"
+
 #include <rowq/admin.hpp>
 #include <rowq/config.hpp>
 #include <rowq/log.hpp>
@@ -96,6 +98,8 @@ public:
 
     const std::shared_ptr<LogBuffer> log = std::make_shared<LogBuffer>();
     const std::shared_ptr<Metrics> metrics = std::make_shared<Metrics>(log);
+    const std::shared_ptr<OutcomeNotices> test_notices =
+        std::make_shared<OutcomeNotices>(metrics); // of test_broker()
 
 private:
     struct Clients {

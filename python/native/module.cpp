@@ -227,13 +227,39 @@ OptionValues read_options(nb::handle dict) {
     return values;
 }
 
+Limit read_limit(nb::handle dict) {
+    const Fields read(dict);
+    Limit to;
+    read("queue", to.queue)("concurrency", to.concurrency)(
+        "per_partition_key", to.per_partition_key);
+    if (const auto rate = read.find<std::string>("rate")) to.rate = parse_rate(*rate);
+    if (to.concurrency ? to.concurrency < 1 : !to.rate)
+        throw Error(
+            ErrorCode::invalid_config, "a limit needs a concurrency of at least 1, or a rate");
+    return to;
+}
+
+WorkerPlan read_plan(
+    const Config& file, Text table, const nb::list& queues, const nb::list& limits,
+    const nb::dict& options) {
+    AppDeclarations app;
+    for (const auto item : limits) app.limits.push_back(read_limit(item));
+    for (const auto item : queues) {
+        const Fields read(item);
+        auto& to = app.queues.emplace_back();
+        read("name", to.name)("priority", to.share.priority)("weight", to.share.weight);
+        if (const auto own = read.find<nb::dict>("options")) to.options = read_options(*own);
+    }
+    return {file, table, app, read_options(options)};
+}
+
 WorkerSettings read_settings(
     const WorkerPlan& plan, const nb::dict& options, const nb::dict& tasks,
     const nb::list& schedules) {
     WorkerSettings to{plan};
     const Fields read(options);
     read("drain", to.drain)("stuck_after", to.stuck_after);
-    read("max_jobs", to.max_jobs)("max_memory", to.max_memory);
+    read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks);
     read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
     for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
     for (const auto item : schedules) to.schedules.push_back(read_schedule(item));
@@ -374,16 +400,57 @@ TestBroker& test_broker_of(const Engine& engine) {
     return *engine.test_broker();
 }
 
+nb::object describe_job(const JobInfo& job, const std::optional<JobProgress>& progress) {
+    return nb::make_tuple(
+        job.id, to_string(job.state), to_str(job.kind), to_str(job.queue), job.attempt,
+        to_number(job.due_at), to_bytes(job.payload), to_python(job.errors),
+        progress ? nb::object(nb::make_tuple(progress->fraction, to_str(progress->message)))
+                 : nb::none());
+}
+
 nb::object show(const Engine& engine, const Id& id) {
     const auto found = waiting([&] { return engine.admin()->show(id); });
-    if (!found) return nb::none();
-    const auto& job = found->job;
-    return nb::make_tuple(
-        to_string(job.state), to_str(job.kind), to_str(job.queue), job.attempt,
-        to_number(job.due_at), to_bytes(job.payload), to_python(job.errors),
-        found->progress ? nb::object(nb::make_tuple(
-                              found->progress->fraction, to_str(found->progress->message)))
-                        : nb::none());
+    return found ? describe_job(found->job, found->progress) : nb::none();
+}
+
+JobFilter read_job_filter(const Fields& read) {
+    JobFilter to;
+    read("queue", to.queue)("kind", to.kind)("ids", to.ids)("search", to.search);
+    const auto state = read.find<std::string>("state");
+    if (state) to.state = parse_job_state(*state);
+    if (state && !to.state)
+        throw Error(
+            ErrorCode::invalid_config,
+            shell_word(*state) + " is not a state such as due, running or dead");
+    return to;
+}
+
+// Returns to Python now and then, which keeps Ctrl-C working.
+nb::object list_jobs(const Engine& engine, const nb::dict& given) {
+    const Fields read(given);
+    JobQuery query{.filter = read_job_filter(read), .payload_bytes = 1U << 29U};
+    read("limit", query.limit)("cursor", query.cursor);
+    query.progress = [](std::int64_t) { return false; };
+    const auto page = waiting([&] { return engine.admin()->list(query); });
+    nb::list jobs;
+    for (const auto& job : page.jobs) jobs.append(describe_job(job, {}));
+    return nb::make_tuple(jobs, page.next_cursor);
+}
+
+std::int64_t change_jobs(const Engine& engine, Text action, const nb::dict& given, bool dry_run) {
+    const auto filter = read_job_filter(Fields(given));
+    WithoutGil released;
+    const auto obey_ctrl_c = [&](std::int64_t) {
+        released.call_python([] {
+            if (PyErr_CheckSignals() != 0) throw nb::python_error();
+        });
+    };
+    const BulkOptions options{.dry_run = dry_run, .progress = obey_ctrl_c};
+    const auto admin = engine.admin();
+    if (action == "delete") return admin->delete_all(filter, options);
+    if (action == "cancel") return admin->cancel_all(filter, options);
+    if (action == "redrive") return admin->redrive(filter, options);
+    return admin->retry_now(filter, options);
 }
 
 RunFilter read_run_filter(const Fields& read) {
@@ -492,10 +559,8 @@ void define_options(nb::module_& module) {
         }))
         .def("url", &Config::url)
         .def_prop_ro("table", [](Config& self) { return self.defaults.table; })
-        .def("plan", [](Config& self, Text table, const nb::dict& own, const nb::dict& options) {
-            const auto queues = Fields(own).find<std::vector<std::string>>("queues").value();
-            return WorkerPlan(self, table, queues, read_options(options));
-        });
+        .def("plan", &read_plan);
+    module.def("check_limit", [](const nb::dict& limit) { read_limit(limit); });
     nb::class_<WorkerPlan>(module, "WorkerPlan")
         .def_ro("workers", &WorkerPlan::workers)
         .def_prop_ro("grace", [](WorkerPlan& self) { return Microseconds(self.grace).count(); })
@@ -517,6 +582,8 @@ void define_engine(nb::module_& module) {
             }));
         }, nb::arg(), nb::arg().none())
         .def("show", &show)
+        .def("list_jobs", &list_jobs)
+        .def("change_jobs", &change_jobs)
         .def("history", &read_history)
         .def("run_stats", &read_run_stats)
         .def("history_settings", &read_history_settings)
@@ -578,6 +645,10 @@ void define_worker(nb::module_& module) {
             auto job = self.take(false);
             return job ? job : waiting([&] { return self.take(true); });
         })
+        .def("next_notice", [](Worker& self) { return self.notices().next(); }, Waits())
+        .def("wait_for_hooks", [](Worker& self, std::int64_t limit) {
+            return self.notices().wait_until_delivered(Milliseconds(limit / 1'000));
+        }, Waits())
         .def("watch", &Worker::watch, Waits())
         .def("status", &Worker::status, Waits())
         .def("request_stop", &Worker::request_stop)
@@ -606,6 +677,7 @@ void ack_job(Job& job, Text result) {
     std::future<void> settled;
     job.worker->with_delivery(job, [&](Delivery& delivery) {
         delivery.set_result(result);
+        job.has_acked = true;
         if (!job.source.sync_settle) return delivery.settle_async(ack());
         const auto promise = std::make_shared<std::promise<void>>();
         settled = promise->get_future();
@@ -765,6 +837,7 @@ NB_MODULE(_native, module) {
     nb::object factory = nb::module_::import_("rowq._errors").attr("from_native");
     nb::register_exception_translator(&raise_in_python, factory.release().ptr());
     module.attr("version") = std::string(rowq::version());
+    module.attr("hook_kind") = hook_kind;
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
     module.def("load_mariadb_plugin", &load_mariadb_plugin);

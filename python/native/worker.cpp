@@ -61,14 +61,18 @@ void release_job(Delivery& delivery) {
 Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     : engine_(std::move(engine)), settings_(std::move(settings)), broker_(engine_->test_broker()) {
     const auto& table = engine_->table();
-    if (!broker_)
+    if (!broker_) {
+        notices_ = std::make_shared<OutcomeNotices>(engine_->metrics);
         broker_ = std::make_shared<Broker>(
-            engine_->url(), engine_->broker_options().grace(settlement_time));
+            engine_->url(), engine_->broker_options().observer(notices_).grace(settlement_time));
+    }
     const auto& config = settings_.plan.config;
     for (const auto& entry : settings_.plan.subscriptions) subscribe(entry);
     for (const auto& entry : config.limits) Admin(*broker_, table).declare_limit(entry.limit);
     for (const auto& entry : config.schedules) broker_->schedule(table, entry.schedule);
-    for (const auto& schedule : settings_.schedules) broker_->schedule(table, schedule);
+    for (const auto& schedule : settings_.schedules) {
+        if (!engine_->test_broker()) broker_->schedule(table, schedule);
+    }
     if (settings_.exports_metrics) exporter_.emplace(engine_->metrics, *broker_);
     if (exporter_ && settings_.exports_backlog && config.backlog_refresh)
         exporter_->watch(
@@ -98,6 +102,9 @@ void Worker::subscribe(Config::Subscription entry) {
         auto added = kind.apply_to(kinds.add(task.first));
         if (kind.timeout) added.timeout(*kind.timeout, settings_.stuck_after);
     }
+    for (const auto& [kind, task] : tasks) {
+        if (settings_.hooks.contains(task)) notices_->watch(kind, task, settings_.hooks.at(task));
+    }
     const auto workers = entry.workers.value();
     const auto& table = engine_->table();
     constexpr std::size_t max_prefetched = 1'000;
@@ -108,7 +115,7 @@ void Worker::subscribe(Config::Subscription entry) {
     // In a pool, queues with a backlog take turns claim by claim, and each reports the others' jobs as busy workers.
     if (const auto& sharing = settings_.plan.sharing_queues;
         sharing.size() > 1 && sharing.contains(entry.queue))
-        receiver.options().workers(WorkerPool{"main", workers});
+        receiver.options().workers(WorkerPool{"main", workers}, entry.share);
     sources_.push_back(
         {std::move(receiver), std::move(tasks), entry.sync_settle.value_or(false), workers});
 }
@@ -120,7 +127,9 @@ std::unique_lock<std::mutex> Worker::locked() {
 }
 
 std::size_t Worker::free_slots() const noexcept {
-    const auto free = ending_ ? 0 : settings_.plan.workers - running_.size();
+    constexpr std::size_t max_notices = 1'000; // beyond that, jobs wait for the hooks
+    const auto free =
+        ending_ || notices_->pending() > max_notices ? 0 : settings_.plan.workers - running_.size();
     return settings_.max_jobs > 0 ? std::min(free, settings_.max_jobs - received_) : free;
 }
 
@@ -132,6 +141,7 @@ void Worker::receive() {
         for (auto& [payload, delivery] :
              source.receiver.receive(std::min(free_slots(), source.free_workers), 0ms)) {
             --source.free_workers;
+            notices_->note_start(delivery, payload);
             const auto& job = untaken_.emplace_back(new Job{
                 shared_from_this(), source, delivery.id(), delivery.attempt(), delivery.kind(),
                 delivery.queue(), delivery.headers(), std::move(payload), delivery.partition_key(),
@@ -189,8 +199,10 @@ void Worker::assign_to_this_thread(Job& job) const noexcept {
 bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) {
     const auto lock = locked();
     if (!job.delivery) return false;
+    const bool is_cancelled = job.delivery.cancelled();
     use(job.delivery);
     if (job.delivery) return true;
+    if (is_cancelled && !job.has_acked) notices_->note_abandoned(job.id, job.attempt);
     job.steps.clear();
     if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
     ++job.source.free_workers;
@@ -300,6 +312,7 @@ void Worker::watch(Mode mode, int control) {
         }
         const bool has_changed = std::exchange(ending, ending_) != ending_;
         is_idle = running_.empty();
+        if (!is_polling_ && free_slots() > 0) changed_.notify_one(); // the hooks have caught up
         const bool gives_up =
             Steady::now() - cleanup_time >= deadline_.load() ||
             std::ranges::none_of(running_, [](const auto& job) { return job->blame.empty(); });
@@ -307,7 +320,7 @@ void Worker::watch(Mode mode, int control) {
         if (mode == Mode::supervised) report(control, has_changed);
         if (mode != Mode::embedded && !is_idle && gives_up) exit_process(mode);
     }
-    abandon();
+    abandon(true);
 }
 
 void Worker::block_python() {
@@ -356,7 +369,7 @@ void Worker::exit_process(Mode mode) {
     _exit(exit_status);
 }
 
-void Worker::abandon() {
+void Worker::abandon(bool python_can_run) {
     auto lock = locked();
     end("", 0ms);
     untaken_.clear();
@@ -371,6 +384,17 @@ void Worker::abandon() {
     if (backlog_reader_) backlog_reader_->abort_database_calls();
     engine_->leave_pool_of(*broker_);
     broker_->stop();
+    if (python_can_run)
+        notices_->wait_until_delivered(
+            std::min<Milliseconds>(settings_.plan.grace, settlement_time));
+    hand_over_notices();
+}
+
+void Worker::hand_over_notices() try {
+    engine_->push({notices_->close(), {}, {}});
+} catch (const Error& error) {
+    engine_->log->add(
+        {LogLevel::error, std::string("some hooks will not be called: ") + error.what()});
 }
 
 } // namespace rowq::python

@@ -23,6 +23,8 @@ using TextReceiver = Receiver<std::string>;
 struct WorkerSettings {
     WorkerPlan plan;
     std::map<std::string, OptionValues> tasks = {}; // by kind
+    std::map<std::string, std::vector<std::string>> hooks =
+        {}; // the outcomes that have any, by kind
     std::vector<Schedule> schedules = {};
     Milliseconds stuck_after = {};
     bool drain = false;
@@ -66,6 +68,7 @@ public:
         std::int64_t page_faults = 0; // of `thread` at the start, if memory is limited
         std::optional<Steady::time_point> timed_out_at = {};
         std::string blame = {}; // why the process ends because of this job
+        bool has_acked = false;
         bool blame_is_final = false;
         std::map<const void*, Step> steps = {}; // those whose functions run, by their Call
     };
@@ -88,7 +91,7 @@ public:
     void watch(Mode mode, int control);
     void request_stop();
     // Gives back the running jobs, and waits for the broker to stop. For a process that is exiting.
-    void abandon();
+    void abandon(bool python_can_run = false);
     // True if watch() is about to give running jobs back. Then call block_python() with the GIL.
     [[nodiscard]] bool is_exiting() const noexcept { return exiting_; }
     [[noreturn]] void block_python();
@@ -99,6 +102,7 @@ public:
     // One line of JSON with the health and the metrics. May wait for 200 ms.
     [[nodiscard]] std::string status();
     [[nodiscard]] Engine& engine() const noexcept { return *engine_; }
+    [[nodiscard]] OutcomeNotices& notices() const noexcept { return *notices_; }
 
 private:
     [[nodiscard]] std::unique_lock<std::mutex> locked();
@@ -111,12 +115,14 @@ private:
     void check_timeouts();
     void check_memory();
     void stop_tasks();
+    void hand_over_notices();
     void report(int supervisor, bool at_once);
     [[noreturn]] void exit_process(Mode mode);
 
     const pid_t process_ = getpid();
     const std::shared_ptr<Engine> engine_;
     const WorkerSettings settings_;
+    std::shared_ptr<OutcomeNotices> notices_ = engine_->test_notices;
     std::shared_ptr<Broker> broker_;
     std::optional<Broker> backlog_reader_;
     std::optional<MetricsExporter> exporter_;

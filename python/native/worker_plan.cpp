@@ -39,8 +39,7 @@ Config::Subscription entry_for(
 } // namespace
 
 WorkerPlan::WorkerPlan(
-    Config file, const std::string& table, const std::vector<std::string>& queues,
-    const OptionValues& options)
+    Config file, const std::string& table, const AppDeclarations& app, const OptionValues& options)
     : config(std::move(file)) {
     // The file's port belongs to `rowq work`, if that has anything to run.
     if (std::ranges::any_of(config.subscriptions, is_run_by_cli)) config.listen.reset();
@@ -49,13 +48,22 @@ WorkerPlan::WorkerPlan(
     const auto is_elsewhere = [&](const auto& entry) { return entry.table != table; };
     std::erase_if(config.limits, is_elsewhere);
     std::erase_if(config.schedules, is_elsewhere);
+    for (const auto& limit : app.limits) {
+        std::erase_if(config.limits, [&](const auto& entry) {
+            return entry.limit.queue == limit.queue &&
+                   entry.limit.per_partition_key == limit.per_partition_key;
+        });
+        config.limits.push_back({table, limit});
+    }
 
     // The file gives each queue workers of its own. The argument, like the default, is shared.
     std::size_t shared = 0;
-    for (const auto& queue : queues) {
+    for (const auto& [queue, share, own] : app.queues) {
         auto& entry = subscriptions.emplace_back(entry_for(config, table, queue));
         entry.set(options);
-        if (entry.workers && !options.contains("workers")) {
+        entry.set(own);
+        entry.share = share;
+        if (own.contains("workers") || (entry.workers && !options.contains("workers"))) {
             workers += *entry.workers;
         } else {
             entry.workers = shared = entry.workers.value_or(default_workers);

@@ -8,10 +8,21 @@
 
 namespace rowq::python {
 
+// What App.queue() and App.limit() have declared. It overrides the file.
+struct AppDeclarations {
+    struct Queue {
+        std::string name = {};
+        PoolShare share = {};
+        OptionValues options = {}; // they also override the worker's
+    };
+    std::vector<Queue> queues = {}; // those to serve
+    std::vector<Limit> limits = {};
+};
+
 struct WorkerPlan {
     // `options` override the file. Throws `invalid_config` if it asks for what Python cannot do.
     WorkerPlan(
-        Config file, const std::string& table, const std::vector<std::string>& queues,
+        Config file, const std::string& table, const AppDeclarations& app,
         const OptionValues& options);
 
     Config config;                                   // with only this table's limits and schedules

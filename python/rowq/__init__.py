@@ -8,6 +8,8 @@ import sqlite3 as _sqlite3  # noqa: F401  (first, so that the extension shares i
 
 from . import _native
 from ._app import App
+from ._codec import Codec
+from ._connector import Connector
 from ._delivery import Delivery, Winner, current_job
 from ._errors import (
     ArgumentError,
@@ -27,17 +29,22 @@ from ._errors import (
     WaitTimeoutError,
 )
 from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
+from ._hooks import JobEvent
+from ._job_list import JobFilter, Jobs
 from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
+from ._pushes import NewJob, Push, PushOptions
 from ._steps import Steps
-from ._tasks import NewJob, PushOptions, Task
+from ._tasks import Task
 from ._worker import Worker, WorkerOptions
 
 __version__: str = _native.version
 __all__ = [
     "App",
     "ArgumentError",
+    "Codec",
     "ConfigError",
     "ConnectError",
+    "Connector",
     "DatabaseError",
     "DeadLetter",
     "Delivery",
@@ -49,11 +56,15 @@ __all__ = [
     "HistorySettings",
     "Interrupted",
     "Job",
+    "JobEvent",
     "JobFailedError",
+    "JobFilter",
     "JobInfo",
     "JobResult",
+    "Jobs",
     "NewJob",
     "NotFoundError",
+    "Push",
     "PushOptions",
     "RetryAfter",
     "RunFilter",

@@ -1,24 +1,16 @@
-"""The application: its tasks, and its connections to one job table."""
+"""The application: its tasks, queues, schedules and extensions."""
 
 from __future__ import annotations
 
-import atexit
-import contextlib
 import functools
 import inspect
-import json
-import logging
 import os
-import re
-import sqlite3
 import sys
-import weakref
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import (
-    TYPE_CHECKING,
     Any,
     Literal,
     ParamSpec,
@@ -27,32 +19,33 @@ from typing import (
     Unpack,
     overload,
 )
-from urllib.parse import quote
 
-from . import _native, _sessions
+from . import _native
+from ._codec import Codec
+from ._connector import Client, Connector, Write
 from ._delivery import Delivery, note_pushes
-from ._errors import ConfigError, SchemaError
+from ._errors import ConfigError
 from ._history import History
+from ._hooks import DeclaredHook, Hook
+from ._job_list import Jobs
 from ._jobs import Group, Job, id_of
-from ._option_types import ConnectionOptions, KindOptions
+from ._option_types import ConnectionOptions, KindOptions, QueueOptions
 from ._options import declared, reject_unknown
-from ._tasks import NewJob, Task, connection_of, prepared
+from ._pushes import NewJob, Publisher, PushMiddleware, fields_of, prepared
+from ._tasks import Task
 from ._values import Duration, Id, checked_name, encode, microseconds
-from ._waiting import in_thread
-
-if TYPE_CHECKING:
-    from .testing import TestQueue
 
 P = ParamSpec("P")
 R = TypeVar("R")
-Middleware: TypeAlias = "Callable[[Delivery], AbstractContextManager[object]]"
-Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
+RunMiddleware: TypeAlias = Callable[[Delivery], AbstractContextManager[object]]
+CoroutineMiddleware: TypeAlias = Callable[[Delivery], AbstractAsyncContextManager[object]]
 Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
 
-MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
-NO_CONFIG = _native.Config("", {})
-logger = logging.getLogger("rowq")
-_apps: weakref.WeakSet[App] = weakref.WeakSet()
+_OUTCOMES_OF_HOOKS = {
+    "on_success": ("succeeded",),
+    "on_retry": ("failed",),
+    "on_death": ("dead", "expired"),
+}
 
 
 class TaskOptions(KindOptions, total=False):
@@ -62,6 +55,10 @@ class TaskOptions(KindOptions, total=False):
     priority: int
     keep_result: bool | Duration
     retry_on: Exceptions
+    codec: Codec
+    on_success: Hook
+    on_retry: Hook
+    on_death: Hook
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +76,7 @@ class App:
 
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
       Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
+      A `Connector` replaces this and the next four arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
     - `config`: a [configuration file](workers.md#the-configuration-file). Raises `ConfigError` if
@@ -86,33 +84,36 @@ class App:
     - `options`: the [options of connections](../interfaces/options.md#connections), such as
       `pool_size`. They override the file.
     - `create_tables`: whether to create a missing table, with the control tables.
+    - `codec`: converts arguments and results. Default: `Codec()`.
 
     Whatever uses the database may raise `ConnectError`, `SchemaError` or `DatabaseError`.
-    Thread safe, but declare tasks, schedules and middleware before a worker starts.
+    Thread safe, but declare tasks, queues, schedules and extensions before a worker starts.
     """
 
     def __init__(
         self,
-        db: str | None = None,
+        db: str | Connector | None = None,
         *,
         table: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
+        codec: Codec | None = None,
         **options: Unpack[ConnectionOptions],
     ) -> None:
-        if not isinstance(db, str | None) or db == "" or not isinstance(table, str | None):
-            raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
-        reject_unknown("an app", options, ConnectionOptions)
-        self._config = _native.Config(os.path.abspath(config) if config else "", declared(options))
-        self._db = _normalized(db or self._config.url())
-        self._table = self._config.table if table is None else table
-        self._create_tables = create_tables
+        if not isinstance(db, Connector):
+            db = Connector(db, table=table, config=config, create_tables=create_tables, **options)
+        elif table or config or options or not create_tables:
+            raise ConfigError("pass the table and the options of connections to the Connector")
+        self._client = Client(db)
+        self._publisher = Publisher(self._client, [note_pushes])
+        self._codec = codec or Codec()
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
-        self._middleware: list[Middleware] = []
-        self._engines: dict[tuple[int, str], _native.Engine] = {}  # by process and URL
-        self._test_queue: TestQueue | None = None
-        _apps.add(self)
+        self._queue_options: dict[str, dict[str, Any]] = {}
+        self._limits: dict[tuple[str, bool], dict[str, Any]] = {}
+        self._run_middleware: list[RunMiddleware] = []
+        self._coroutine_middleware: list[CoroutineMiddleware] = []
+        self._hooks: list[DeclaredHook] = []
 
     @overload
     def task(self, function: Callable[P, R], /, **options: Unpack[TaskOptions]) -> Task[P, R]: ...
@@ -126,6 +127,8 @@ class App:
         - `queue`, `priority`, `keep_result`, `expires`: the defaults of these `PushOptions`.
         - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
           the job dead. Default: all.
+        - `on_success`, `on_retry`, `on_death`: hooks like those of the app, for this task alone.
+        - `codec`: replaces that of the app.
         - the [options of kinds](../interfaces/options.md#kinds), such as `max_attempts`, `backoff`
           and `timeout`.
 
@@ -136,7 +139,11 @@ class App:
             return functools.partial(self.task, **options)
         if not inspect.isroutine(function) or _is_generator(function):
             raise ConfigError(f"a task must be a function that does not yield, not {function!r}")
-        task = Task(self, function, options.get("kind", _default_kind(function))).using(
+        kind, codec = (
+            options.get("kind", _default_kind(function)),
+            options.get("codec", self._codec),
+        )
+        task = Task(self._publisher, function, kind, codec).using(
             queue=options.get("queue", "default"),
             priority=options.get("priority"),
             keep_result=options.get("keep_result"),
@@ -149,6 +156,9 @@ class App:
             if other != function and not _is_reimport(function, other):
                 raise ConfigError(f'another task has the kind "{kind}": give this one its own')
             self._handlers[kind] = handler
+        self._hooks = [one for one in self._hooks if one.kind != task.kind]  # of an earlier import
+        for name in options.keys() & _OUTCOMES_OF_HOOKS:
+            self._add_hook(name, options.get(name), task.kind)
         return task
 
     def external(self, kind: str, *, queue: str = "default") -> Task[..., Any]:
@@ -157,12 +167,52 @@ class App:
         def elsewhere(**arguments: object) -> None:
             raise ConfigError(f"{kind} belongs to another program, and can only be pushed")
 
-        return Task(self, elsewhere, kind).using(queue=queue)
+        return Task(self._publisher, elsewhere, kind, self._codec).using(queue=queue)
 
-    def middleware(self, manager: Middleware) -> Middleware:
-        """Runs every task within `with manager(delivery):`. The first one added is outermost."""
-        self._middleware.append(manager)
-        return manager
+    def queue(
+        self, name: str, *, priority: int = 0, weight: int = 1, **options: Unpack[QueueOptions]
+    ) -> None:
+        """Declares a [queue](queues.md), which workers then serve even if no task names it.
+
+        - `priority`: a queue gets a worker only while those with lower values have no due job.
+        - `weight`: its share of the jobs among queues of equal priority, from 1 to 1,000,000.
+        - the [options of subscriptions and kinds](../interfaces/options.md#subscriptions), such as
+          `order`, `fair` and `keep_dead`. `workers` gives the queue workers of its own.
+
+        A further call for the queue adds to its options. Raises `ConfigError`.
+        """
+        reject_unknown("a queue", options, QueueOptions)
+        if not (isinstance(priority, int) and isinstance(weight, int) and 1 <= weight <= 10**6):
+            raise ConfigError("priority must be a whole number, and weight from 1 to 1,000,000")
+        values = declared(options)
+        own = self._queue_options.setdefault(checked_name(name), {"options": {}})
+        own["options"] |= values
+        if (priority, weight) != (0, 1):
+            own.update(priority=priority, weight=weight)
+
+    def limit(
+        self,
+        queue: str = "default",
+        *,
+        concurrency: int | None = None,
+        rate: str | None = None,
+        per_partition_key: bool = False,
+    ) -> None:
+        """Declares a [limit](../share-capacity/limits.md) for a queue, across all workers.
+
+        `concurrency` is the number of jobs that run at once, and `rate` a text such as "100/1m".
+        A starting worker stores the limit, and it stays until `rowq limit` removes it. A restart
+        does not undo an operator's change. Raises `ConfigError`.
+        """
+        fields = {
+            "queue": checked_name(queue),
+            "concurrency": concurrency,
+            "rate": rate,
+            "per_partition_key": per_partition_key,
+        }
+        _native.check_limit(fields)
+        if self._limits.setdefault((queue, per_partition_key), fields) != fields:
+            raise ConfigError(f'the queue "{queue}" has such a limit: give its values in one call')
 
     def schedule(
         self,
@@ -181,7 +231,7 @@ class App:
         `missed` says which runs to make up after downtime, and `overlap` what to do while the
         previous job is unfinished. No result is kept. Raises `ConfigError`.
         """
-        fields = _fields_of(prepared([job]))[0]
+        fields = fields_of(prepared([job]))[0]
         allowed = {"queue", "priority", "partition_key", "headers", "keep_result", "expires"}
         if other := {key for key, value in job.options.items() if value is not None} - allowed:
             raise ConfigError(f"a scheduled job cannot have the option {min(other)}")
@@ -201,145 +251,119 @@ class App:
         through. Jobs with unique keys must agree in their task and all other options. Raises
         `ConfigError` for an invalid option, and `NotFoundError` for an unknown parent.
         """
-        return self._write(*self._prepare_push(jobs, connection))
+        return self._publisher.push(jobs, connection)
 
     async def apush_many(
         self, jobs: Iterable[NewJob[R]], *, connection: object = None
     ) -> list[Job[R]]:
         """Like `push_many`, for coroutines."""
-        return await self._awrite(*self._prepare_push(jobs, connection))
+        return await self._publisher.apush(jobs, connection)
 
     def job(self, id: Id) -> Job[Any]:
         """Returns a handle for the job with this id, without checking that it exists."""
-        return Job(self, id_of(id))
+        return Job(self._client, id_of(id))
+
+    @property
+    def jobs(self) -> Jobs:
+        """Lists, cancels and redrives jobs: `app.jobs.redrive(kind=send_mail)`."""
+        return Jobs(self._client)
 
     @property
     def history(self) -> History:
         """The past runs of all jobs, with their times and logs."""
-        return History(self)
+        return History(self._client)
 
     def group(self, name: str, *, connection: object = None) -> Group:
         """Returns a handle for a job group. A name is used once, so put the subject into it.
 
         With `connection`, it is opened and closed in that connection's transaction.
         """
-        return Group(self, checked_name(name), connection)
+        return Group(self._client, checked_name(name), connection)
 
     def send_event(self, name: str, value: object = None, *, connection: object = None) -> bool:
         """Stores an event, and wakes its waiters. Returns False if it had been sent before.
 
         It stays for 7 days, and then while a job that was pushed by that time may still run.
         """
-        return self._write(connection, _sending(name, value))
+        return self._client.write(connection, _sending(name, value))
 
     async def asend_event(
         self, name: str, value: object = None, *, connection: object = None
     ) -> bool:
         """Like `send_event`, for coroutines."""
-        return await self._awrite(connection, _sending(name, value))
+        return await self._client.awrite(connection, _sending(name, value))
+
+    def push_middleware(self, middleware: PushMiddleware) -> PushMiddleware:
+        """Passes every push through `middleware(jobs, push)`, which returns `push(jobs)`.
+
+        It may change the list of `NewJob`s, or raise to refuse them. The first one added is
+        outermost. See [extending](extending.md).
+        """
+        self._publisher.middleware.append(middleware)
+        return middleware
+
+    def run_middleware(self, manager: RunMiddleware) -> RunMiddleware:
+        """Runs every task within `with manager(delivery):`. The first one added is outermost."""
+        self._run_middleware.append(manager)
+        return manager
+
+    def coroutine_middleware(self, manager: CoroutineMiddleware) -> CoroutineMiddleware:
+        """Runs every `async def` within `async with manager(delivery):`, inside all others."""
+        self._coroutine_middleware.append(manager)
+        return manager
+
+    def on_success(self, hook: Hook) -> Hook:
+        """Calls `hook` with a `JobEvent` after the success of any job has committed."""
+        return self._add_hook("on_success", hook)
+
+    def on_retry(self, hook: Hook) -> Hook:
+        """Likewise after an exception or a timeout, if the job will be retried."""
+        return self._add_hook("on_retry", hook)
+
+    def on_death(self, hook: Hook) -> Hook:
+        """Likewise after a job has died of an exception, a timeout or crashes, or has expired."""
+        return self._add_hook("on_death", hook)
+
+    def remove(self, extension: object) -> None:
+        """Removes middleware or a hook, if the app has it. Call it while no worker runs."""
+        self._hooks = [one for one in self._hooks if one.function != extension]
+        chains: list[Any] = [
+            self._publisher.middleware,
+            self._run_middleware,
+            self._coroutine_middleware,
+        ]
+        for chain in chains:
+            chain[:] = [one for one in chain if one != extension]
+
+    @property
+    def tasks(self) -> dict[str, Task[..., Any]]:
+        """A copy of the declared tasks, by kind and alias."""
+        return {kind: one.task for kind, one in self._handlers.items()}
+
+    @property
+    def queues(self) -> set[str]:
+        """The queues that are declared, or that tasks and schedules name."""
+        named = [*(one._native for one in self.tasks.values()), *self._schedules.values()]
+        return {one["queue"] for one in named} | self._queue_options.keys()
+
+    @property
+    def connector(self) -> Connector:
+        """The way to the database. Assign another while no worker runs, as a `TestQueue` does."""
+        return self._client.connector
+
+    @connector.setter
+    def connector(self, connector: Connector) -> None:
+        self._client.connector = connector
 
     def close(self) -> None:
         """Closes the connections, as the interpreter's exit does. A later use opens new ones."""
-        self._engines.clear()
+        self.connector.close()
 
-    # rowq.django overrides the next six.
-
-    async def _awrite(self, connection: object, write: Write[R]) -> R:
-        if connection is None or self._ignores_connections():
-            return await in_thread(lambda: self._write_in(write, None))
-        return await _sessions.push_async(connection, functools.partial(self._write_in, write))
-
-    def _around_coroutine(self) -> AbstractAsyncContextManager[object]:
-        return contextlib.nullcontext()
-
-    def _url(self) -> str:
-        return self._db
-
-    def _default_connection(self) -> object:
-        return None
-
-    def _queues(self) -> set[str]:
-        tasks = [one.task._native for one in self._handlers.values()]
-        return {one["queue"] for one in (*tasks, *self._schedules.values())}
-
-    def _open(self, engine: _native.Engine) -> None:
-        if not engine.open(self._create_tables):
-            raise SchemaError(
-                f'there is no table {self._table}: run "rowq init --table {self._table}"'
-            )
-
-    def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:
-        if self._test_queue is not None:
-            return self._test_queue._engine
-        process, url = os.getpid(), self._url()
-        # While the caller's transaction locks a SQLite file, nobody else can set it up.
-        locked = session if session and session.holds_file and ":memory:" not in url else None
-        if locked and (process, url) not in self._engines:
-            url = url.partition("?")[0] + "?mode=ro"
-        if (engine := self._engines.get((process, url))) is not None:
-            return engine
-        engine = new_engine(url, self._table, config=self._config)
-        if not (locked and self._create_tables):
-            self._open(engine)
-        elif not engine.open(False):
-            for statement in engine.creation_sql():
-                locked.run(statement, [])
-            return engine  # not kept, because the transaction may roll the tables back
-        return self._engines.setdefault((process, url), engine)
-
-    def _ignores_connections(self) -> bool:
-        return self._test_queue is not None and not self._test_queue.use_connections
-
-    def _write(self, connection: object, write: Write[R]) -> R:
-        connection = self._default_connection() if connection is None else connection
-        if connection is None or self._ignores_connections():
-            return self._write_in(write, None)
-        with _sessions.adapt(connection) as session:
-            return self._write_in(write, session)
-
-    def _write_in(self, write: Write[R], session: _sessions.Session | None) -> R:
-        if session is not None:
-            session.check_database(self._test_queue.url if self._test_queue else self._url())
-        engine = self._engine(session)
-        result = write(engine, session)
-        forward_log(engine)
-        return result
-
-    def _fields(self, jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
-        fields = _fields_of(jobs)
-        if self._test_queue is not None:
-            self._test_queue._keep_results(fields)
-        return fields
-
-    def _prepare_push(
-        self, jobs: Iterable[NewJob[R]], connection: object
-    ) -> tuple[object, Write[list[Job[R]]]]:
-        new = prepared(jobs)
-        fields = self._fields(new)
-        return connection_of(new, connection), lambda engine, session: self._pushed(
-            new, engine.push(fields, session)
-        )
-
-    def _pushed(self, jobs: list[NewJob[R]], pushed: list[tuple[Id, str]]) -> list[Job[R]]:
-        pairs = zip(jobs, pushed, strict=False)
-        note_pushes(id for job, (id, _) in pairs if job.options.get("unique_key") is None)
-        if self._test_queue is not None:
-            self._test_queue._record(jobs, pushed)
-        return [Job(self, id, outcome) for id, outcome in pushed]
-
-
-def _fields_of(jobs: list[NewJob[Any]]) -> list[dict[str, Any]]:
-    fields = [job._native | {"payload": job.payload} for job in jobs]
-    if any(one.get("unique_key") is not None for one in fields):
-        shared = [
-            job._native | {"unique_key": job._native.get("unique_key") is None} for job in jobs
-        ]
-        if shared.count(shared[0]) < len(shared):
-            raise ConfigError(
-                "unique jobs that are pushed together must all have a key, and the same task and "
-                "options: push them separately, on one connection if they must commit together"
-            )
-    return fields
+    def _add_hook(self, name: str, hook: object, kind: str | None = None) -> Hook:
+        if not callable(hook):
+            raise ConfigError(f"{name} must be a function that takes a JobEvent")
+        self._hooks.append(DeclaredHook(hook, _OUTCOMES_OF_HOOKS[name], kind))
+        return hook
 
 
 def _sending(name: str, value: object) -> Write[bool]:
@@ -374,55 +398,3 @@ def _handler_for(task: Task[..., Any], options: TaskOptions) -> Handler:
     except TypeError:
         raise ConfigError("retry_on must be an exception class, or a tuple of them") from None
     return Handler(task, inspect.iscoroutinefunction(task.function), retry_on, policy)
-
-
-def _normalized(url: str) -> str:
-    """Drops SQLAlchemy's driver name, and ties a SQLite file to the present working directory."""
-    url = re.sub(r"^(postgresql|mysql|mariadb)\+\w+:", r"\1:", url)
-    if not url.startswith("sqlite:") or url.startswith(("sqlite:/", "sqlite::memory:")):
-        return url
-    return f"sqlite:{quote(os.getcwd().rstrip('/'))}/{url.removeprefix('sqlite:')}"
-
-
-def new_engine(
-    url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
-) -> _native.Engine:
-    if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
-        raise ConfigError(
-            "this Python has a private copy of SQLite, and two copies in one process break each "
-            "other's locks and lose data: use a Python that links libsqlite3.so.0, such as that of "
-            "your distribution, Docker's python image or conda, or use a database server"
-        )
-    if url.lower().startswith(("mysql:", "mariadb:")):
-        for plugin in MARIADB_PLUGINS.glob("*.so"):
-            _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
-    return _native.Engine(url, table, config, is_temporary)
-
-
-def _probe_sqlite() -> bool:
-    """Whether Python's sqlite3 module sees a global setting that the extension makes."""
-    with contextlib.closing(sqlite3.connect(":memory:")) as probe:
-        before = _native.soft_heap_limit(-1)
-        mark = (before or 2**62) - 1
-        _native.soft_heap_limit(mark)
-        try:
-            return bool(probe.execute("PRAGMA soft_heap_limit").fetchone()[0] == mark)
-        finally:
-            _native.soft_heap_limit(before)
-
-
-_SHARES_SQLITE = _probe_sqlite()
-
-
-def forward_log(engine: _native.Engine) -> None:
-    for level, message, event in engine.take_log():
-        try:
-            logger.log(level, "%s", message, extra={"rowq": json.loads(event)})
-        except Exception:  # a faulty filter or handler must not fail a push that has committed
-            sys.excepthook(*sys.exc_info())
-
-
-@atexit.register
-def _close_apps() -> None:
-    for app in list(_apps):
-        app.close()

@@ -18,7 +18,8 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from . import _native
-from ._app import MARIADB_PLUGINS, App, logger
+from ._app import App
+from ._connector import MARIADB_PLUGINS, logger
 from ._errors import ConfigError, Error
 from ._native import OptionType
 from ._options import OPTIONS, Option

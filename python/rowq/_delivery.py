@@ -8,20 +8,18 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from . import _native
 from ._branches import Branches, in_step
 from ._errors import ConfigError, Interrupted, JobFailedError, WaitTimeoutError
-from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results
+from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results, typed_result
+from ._pushes import NewJob, Push, connection_of, prepared
 from ._replay import describe_arguments
 from ._steps import Exceptions, Steps
-from ._tasks import NewJob, connection_of, prepared
+from ._tasks import Task
 from ._values import Duration, Id, checked_name, decode, microseconds
 from ._waiting import awaitable
-
-if TYPE_CHECKING:
-    from ._app import App
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -41,10 +39,15 @@ def current_job() -> Delivery:
     return delivery
 
 
-def note_pushes(ids: Iterable[Id]) -> None:
-    """Remembers the jobs that a replay of the calling task would push again."""
+def note_pushes(jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
+    """Middleware that remembers the jobs which a replay of the calling task would push again."""
+    pushed = push(jobs)
     if (delivery := current.get(None)) and not in_step.get():
-        delivery._unrecorded_pushes.update(ids)
+        pairs = zip(jobs, pushed, strict=False)
+        delivery._unrecorded_pushes.update(
+            job.id for new, job in pairs if new.options.get("unique_key") is None
+        )
+    return pushed
 
 
 @dataclass(frozen=True)
@@ -90,10 +93,10 @@ class Delivery:
     and later runs again from its start. Values are JSON of at most 1 MiB, or the job dies.
     """
 
-    __slots__ = ("__weakref__", "_app", "_branches", "_job", "_main", "_unrecorded_pushes")
+    __slots__ = ("__weakref__", "_branches", "_job", "_main", "_task", "_unrecorded_pushes")
 
-    def __init__(self, app: App, job: _native.Job) -> None:
-        self._app = app
+    def __init__(self, task: Task[..., Any], job: _native.Job) -> None:
+        self._task = task
         self._job = job
         self._main: object = threading.get_ident()  # or the asyncio task
         self._branches: Branches | None = None  # a task without steps does not pay for it
@@ -123,6 +126,11 @@ class Delivery:
     def partition_key(self) -> str | None:
         """As text."""
         return self._job.partition_key
+
+    @property
+    def arguments(self) -> dict[str, Any]:
+        """A new copy of the arguments, by name. Raises `ArgumentError` if they do not fit."""
+        return self._task._signature.arguments_of(self._job.payload)
 
     @property
     def headers(self) -> dict[str, Any]:
@@ -180,21 +188,24 @@ class Delivery:
         The task sees only the exception of the last attempt, or one that is not among `retry_on`.
         `backoff` is the first and the longest delay, during which the job waits as in a sleep.
         """
-        return Steps(self._own_branches(), max_attempts, backoff, retry_on)
+        return Steps(
+            self._own_branches(), self._task._signature.codec, max_attempts, backoff, retry_on
+        )
 
     def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """A step that pushes prepared jobs exactly once, and keeps their results for this job."""
         new = prepared(jobs)
-        fields = [
-            one | {"keep_result": one.get("keep_result") or 0} for one in self._app._fields(new)
-        ]
         if connection_of(new, None) is not None:
             raise ConfigError("a step pushes in its own transaction: omit the connection")
-        arguments = describe_arguments(*(one.arguments for one in new))
-        with self._call() as call:
-            ids = call.push(checked_name(name), arguments, fields)
-        pushed = self._app._pushed(new, [(id, "inserted") for id in ids])
-        self._unrecorded_pushes.difference_update(ids)
+        arguments = describe_arguments(*(decode(one.payload.encode()) for one in new))
+
+        def insert(fields: list[dict[str, Any]]) -> list[tuple[Id, str]]:
+            kept = [one | {"keep_result": one.get("keep_result") or 0} for one in fields]
+            with self._call() as call:
+                return [(id, "inserted") for id in call.push(checked_name(name), arguments, kept)]
+
+        pushed = self._task._publisher.through_middleware(new, insert)
+        self._unrecorded_pushes.difference_update(job.id for job in pushed)
         return pushed
 
     def sleep(self, name: str, duration: Duration) -> None:
@@ -234,24 +245,32 @@ class Delivery:
         """
         if any(isinstance(one, str) for one in (events, signals, jobs)):
             raise ConfigError("events, signals and jobs must be lists, not strings")
-        targets = [*map(checked_name, events)], [*map(checked_name, signals)], [*map(id_of, jobs)]
+        handles = {str(id_of(one)): one for one in jobs}
+        targets = (
+            [*map(checked_name, events)],
+            [*map(checked_name, signals)],
+            [*map(id_of, handles.values())],
+        )
         with self._call() as call:
             self._check_children(call, targets[2])
             if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
                 raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
         type, target, value, job = first
-        result = read_results([job])[0] if job else None
-        return Winner(("event", "signal", "job")[type], target, decode(value), result)
+        result = typed_result(handles.get(target, target), read_results([job])[0]) if job else None
+        sent = result.value if result else decode(value)
+        return Winner(("event", "signal", "job")[type], target, sent, result)
 
     def wait_for(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results.
 
         C++ and the CLI call this `await`, which Python reserves.
         """
+        jobs = list(jobs)
         ids = [id_of(job) for job in jobs]
         with self._call() as call:
             self._check_children(call, ids)
-            return read_results(call.await_jobs(ids))
+            results = read_results(call.await_jobs(ids))
+        return list(map(typed_result, jobs, results))
 
     def wait_for_group(self, group: Group | str) -> GroupStatus:
         """Waits until a job group is complete."""

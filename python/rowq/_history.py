@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Any, TypedDict, Unpack
+from typing import Any, TypedDict, Unpack
 
+from ._connector import Client
 from ._errors import ConfigError
 from ._options import reject_unknown
 from ._values import Duration, Id, checked_name, decode, from_datetime, microseconds, to_datetime
 from ._waiting import awaitable
-
-if TYPE_CHECKING:
-    from ._app import App
 
 _MAX_PAGE = 1_000
 
@@ -104,8 +102,8 @@ class History:
     has run on a database from an older rowq.
     """
 
-    def __init__(self, app: App) -> None:
-        self._app = app
+    def __init__(self, client: Client) -> None:
+        self._client = client
 
     def runs(
         self,
@@ -124,7 +122,7 @@ class History:
         found: list[RunRecord] = []
         while True:  # returning to Python between statements keeps Ctrl-C working
             query["limit"] = min(limit - len(found), _MAX_PAGE)
-            rows, query["cursor"], searched_to = self._app._engine().history(query)
+            rows, query["cursor"], searched_to = self._client.engine().history(query)
             found += (RunRecord(**_converted(row)) for row in rows)
             if not query["cursor"] or len(found) == limit:
                 return found
@@ -137,11 +135,11 @@ class History:
         """Sums up the runs of each queue and kind, by default for the last hour."""
         query = _native_filter(filters)
         query["interval"] = None if interval is None else microseconds(interval, "interval")
-        return [RunStats(**_converted(row)) for row in self._app._engine().run_stats(query)]
+        return [RunStats(**_converted(row)) for row in self._client.engine().run_stats(query)]
 
     def settings(self, queue: str = "") -> HistorySettings:
         """Returns the settings that are in effect for a queue, or by default for the table."""
-        by_queue = self._app._engine().history_settings()
+        by_queue = self._client.engine().history_settings()
         return HistorySettings(**_converted(by_queue.get(queue, by_queue[""])))
 
     def set(
@@ -163,11 +161,11 @@ class History:
             "max_age": None if max_age is None else microseconds(max_age, "max_age"),
             "max_records": max_records,
         }
-        self._app._engine().set_history(changes)
+        self._client.engine().set_history(changes)
 
     def reset(self, queue: str = "") -> None:
         """Lets a queue follow the table again or, without a queue, the table the defaults."""
-        self._app._engine().reset_history(checked_name(queue))
+        self._client.engine().reset_history(checked_name(queue))
 
     aruns = awaitable(runs)
     astats = awaitable(stats)

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 
+from ._connector import Client
 from ._errors import ConfigError, ConnectError, JobFailedError
+from ._history import History, RunRecord
+from ._signature import TaskSignature
 from ._values import Duration, Id, checked_name, decode, encode, to_datetime
 from ._waiting import awaitable, in_thread, pauses
 
 if TYPE_CHECKING:
-    from ._app import App
-    from ._history import RunRecord
-    from ._native import Engine, _Result
+    from ._native import Engine, _Info, _Result
     from ._sessions import Session
 
 R = TypeVar("R", covariant=True)
@@ -56,9 +57,11 @@ class JobInfo:
     """A job's row, as `rowq show` prints it.
 
     `state` is one of those of `rowq ls`. `errors` has the message and the worker of recent
-    failures, oldest first. `progress` is the latest fraction and message of a running job.
+    failures, oldest first. `progress` is the latest fraction and message of a running job, but is
+    None in a list.
     """
 
+    id: Id
     state: str
     kind: str
     queue: str
@@ -69,21 +72,26 @@ class JobInfo:
     progress: tuple[float, str] | None
 
 
+def read_info(row: _Info) -> JobInfo:
+    return JobInfo(*row[:5], to_datetime(row[5]), decode(row[6]), *row[7:])
+
+
 @dataclass(frozen=True)
 class Job(Generic[R]):
-    """A pushed job. Store its `id`, and get it back with `App.job`. Thread safe.
+    """A pushed job. Store its `id`, and get it back with `Task.job`. Thread safe.
 
     `outcome` is "inserted" or, with a unique key, "replaced", "deferred" or "duplicate". The `id`
     of a duplicate is that of the existing job.
     """
 
-    app: App = field(repr=False)
+    _client: Client = field(repr=False)
     id: Id
     outcome: str = field(default="inserted", compare=False)
+    _signature: TaskSignature | None = field(default=None, repr=False, compare=False)
 
     def status(self) -> JobResult[R]:
         """Returns the result so far. Raises `NotFoundError` unless it is kept."""
-        return read_results(self.app._engine().results([self.id]))[0]
+        return typed_result(self, read_results(self._client.engine().results([self.id]))[0])
 
     def result(self, timeout: Duration | None = None) -> R:
         """Waits for the job, by default for ever, and returns what its task has returned.
@@ -114,13 +122,12 @@ class Job(Generic[R]):
 
     def show(self) -> JobInfo | None:
         """Returns the job's row, or None if there is none. An ack usually deletes the row."""
-        if (row := self.app._engine().show(self.id)) is None:
-            return None
-        return JobInfo(*row[:4], to_datetime(row[4]), decode(row[5]), *row[6:])
+        row = self._client.engine().show(self.id)
+        return read_info(row) if row else None
 
     def runs(self, limit: int = 20) -> list[RunRecord]:
         """Returns the job's runs from the history, newest first, even if its row is gone."""
-        return self.app.history.runs(job=self.id, limit=limit)
+        return History(self._client).runs(job=self.id, limit=limit)
 
     def push_again(self) -> Job[Any]:
         """Pushes a copy of this finished job, in a transaction of its own. It keeps no result.
@@ -128,11 +135,15 @@ class Job(Generic[R]):
         Raises `NotFoundError` if the history has no record of the job, and `ConfigError` if it is
         unfinished or its arguments were not kept.
         """
-        return Job(self.app, *self.app._engine().push_again(self.id))
+        return Job(self._client, *self._client.engine().push_again(self.id))
 
     def cancel(self) -> bool:
         """Cancels the job, and waits up to 3 s if it is running. False if it had ended."""
-        return self.app._engine().cancel(self.id) not in ("finished", "not_found")
+        return self._client.engine().cancel(self.id) not in ("finished", "not_found")
+
+    def redrive(self) -> bool:
+        """Runs a dead, cancelled or expired job again, from attempt 1. False for any other."""
+        return self._client.engine().change_jobs("redrive", {"ids": [self.id]}, False) > 0
 
     def signal(self, name: str, value: object = None, *, connection: object = None) -> None:
         """Sends the job a message for `Delivery.wait_for_signal`. `connection` is as for a push.
@@ -140,11 +151,11 @@ class Job(Generic[R]):
         Signals with one name queue in order, are consumed once, and last as long as the job.
         Raises `NotFoundError` if the job is done or does not exist.
         """
-        self.app._write(connection, self._signalling(name, value))
+        self._client.write(connection, self._signalling(name, value))
 
     async def asignal(self, name: str, value: object = None, *, connection: object = None) -> None:
         """Like `signal`, for coroutines."""
-        await self.app._awrite(connection, self._signalling(name, value))
+        await self._client.awrite(connection, self._signalling(name, value))
 
     def _signalling(self, name: str, value: object) -> Callable[[Engine, Session | None], None]:
         name, text = checked_name(name), encode(value, "the signal's value")
@@ -157,7 +168,20 @@ class Job(Generic[R]):
     ashow = awaitable(show)
     aruns = awaitable(runs)
     apush_again = awaitable(push_again)
+    aredrive = awaitable(redrive)
     acancel = awaitable(cancel)
+
+
+def typed_result(job: Job[Any] | Id, result: JobResult[Any]) -> JobResult[Any]:
+    """Only a handle that knows its task can convert the value."""
+    if not isinstance(job, Job) or job._signature is None or result.value is None:
+        return result
+    return replace(result, value=job._signature.result.decode(result.value))
+
+
+def ids_of(jobs: Any) -> list[Id]:
+    is_one = isinstance(jobs, str) or not isinstance(jobs, Iterable)
+    return [id_of(job) for job in ([jobs] if is_one else jobs)]
 
 
 def id_of(job: Job[Any] | Id) -> Id:
@@ -197,26 +221,26 @@ class Group:
     raise `NotFoundError` if it does not exist.
     """
 
-    app: App = field(repr=False)
+    _client: Client = field(repr=False)
     name: str
     _connection: object = field(repr=False)
     _is_entered: bool = field(default=False, repr=False)
 
     def open(self) -> None:
         """Creates the group unless it exists, as pushing a member does."""
-        self.app._write(self._connection, self._open)
+        self._client.write(self._connection, self._open)
 
     def close(self) -> None:
         """Lets the group complete. Waits for other transactions that have added members."""
-        self.app._write(self._connection, self._close)
+        self._client.write(self._connection, self._close)
 
     def cancel(self) -> None:
         """Closes the group and cancels its unfinished members."""
-        self.app._engine().cancel_group(self.name)
+        self._client.engine().cancel_group(self.name)
 
     def status(self) -> GroupStatus:
         """Counts the members."""
-        return GroupStatus(*self.app._engine().group(self.name))
+        return GroupStatus(*self._client.engine().group(self.name))
 
     def results(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
         """Waits until the group is complete, and returns its members' results in their order.
@@ -226,22 +250,22 @@ class Group:
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not self.status().complete:
             time.sleep(next(waits))
-        return read_results(self.app._engine().group_results(self.name))
+        return read_results(self._client.engine().group_results(self.name))
 
     async def aresults(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
         """Like `results`, for coroutines."""
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not (await self.astatus()).complete:
             await asyncio.sleep(next(waits))
-        return read_results(await in_thread(lambda: self.app._engine().group_results(self.name)))
+        return read_results(await in_thread(lambda: self._client.engine().group_results(self.name)))
 
     async def aopen(self) -> None:
         """Like `open`, for coroutines."""
-        await self.app._awrite(self._connection, self._open)
+        await self._client.awrite(self._connection, self._open)
 
     async def aclose(self) -> None:
         """Like `close`, for coroutines."""
-        await self.app._awrite(self._connection, self._close)
+        await self._client.awrite(self._connection, self._close)
 
     acancel = awaitable(cancel)
     astatus = awaitable(status)

@@ -20,6 +20,23 @@ class KindOptions(TypedDict, total=False):
     expires: Duration | None
 
 
+class QueueOptions(TypedDict, total=False):
+    max_attempts: int | Literal["unlimited"] | None
+    backoff: tuple[Duration, Duration] | None
+    timeout: Duration | None
+    expires: Duration | None
+    workers: int | None
+    dead_letter: str | None
+    order: str | None
+    fair: bool | dict[str, int] | None
+    keep_done: Duration | None
+    keep_dead: Duration | None
+    lease: Duration | None
+    poll_interval: Duration | None
+    max_in_flight: int | None
+    sync_settle: bool | None
+
+
 @dataclass(frozen=True, kw_only=True)
 class DeclaredWorkerOptions:
     max_attempts: int | Literal["unlimited"] | None = None

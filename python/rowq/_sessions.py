@@ -148,7 +148,7 @@ def _plain_cursor(raw: Any) -> Any:
             psycopg = sys.modules["psycopg"]
             factory = raw.cursor_factory
             if any(base.__name__.endswith("RawCursor") for base in factory.__mro__):  # wants $1
-                factory = psycopg.AsyncCursor if _is_async(raw) else psycopg.Cursor
+                factory = psycopg.AsyncCursor if is_async(raw) else psycopg.Cursor
             return factory(raw, row_factory=psycopg.rows.tuple_row)
         case "psycopg2":
             return raw.cursor(cursor_factory=sys.modules["psycopg2.extensions"].cursor)
@@ -201,7 +201,7 @@ def _sqlalchemy_session(connection: Any) -> Session:
     return session
 
 
-def _is_async(connection: object) -> bool:
+def is_async(connection: object) -> bool:
     return inspect.iscoroutinefunction(getattr(connection, "execute", None)) or _client_of(
         connection
     ) in ("asyncpg", "aiosqlite", "aiomysql")
@@ -211,7 +211,7 @@ def _is_async(connection: object) -> bool:
 def adapt(connection: Any) -> Iterator[Session]:
     client = _client_of(connection)
     # mysqlclient does not tell whether an explicit BEGIN has overridden its autocommit mode.
-    if _is_async(connection) or client == "MySQLdb":
+    if is_async(connection) or client == "MySQLdb":
         raise _unsupported(connection)
     if client == "sqlalchemy":
         yield _sqlalchemy_session(connection)
@@ -264,7 +264,7 @@ async def _adapt_async(connection: Any, relay: Execute) -> tuple[Session, AsyncE
             await cursor.execute(sql, parameters or None)
             return list(await cursor.fetchall()) if cursor.description else []
 
-    if not _is_async(connection):
+    if not is_async(connection):
         raise ConfigError(
             f"a {type(connection).__name__} is not an asynchronous connection: call push()"
         )

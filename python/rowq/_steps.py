@@ -9,10 +9,12 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, ParamSpec, TypeVar, cast
 
 from . import _native
+from ._annotations import result_type
 from ._branches import Branches, in_step
+from ._codec import Codec, ResultType
 from ._errors import ConfigError, DeadLetter, EncodeError, RetryAfter, Snooze
 from ._replay import describe_call, describe_exception, rebuild_exception
-from ._values import Duration, checked_name, decode, encode, microseconds
+from ._values import Duration, checked_name, decode, microseconds
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -25,6 +27,7 @@ class Steps:
     def __init__(
         self,
         branches: Branches,
+        codec: Codec,
         max_attempts: int,
         backoff: tuple[Duration, Duration],
         retry_on: Exceptions,
@@ -32,6 +35,7 @@ class Steps:
         if not isinstance(backoff, (tuple, list)) or len(backoff) != 2:
             raise ConfigError("backoff must be the first and the longest delay, such as (1, 3600)")
         self._branches = branches
+        self._codec = codec
         self._retry_on = retry_on
         self._waits = max_attempts != 1
         self._options = {
@@ -43,6 +47,7 @@ class Steps:
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Like `Delivery.step`."""
         options = self._options_for(function, args, kwargs)
+        returned = ResultType(self._codec, result_type(function))
         with self._branches.call(blocks=self._waits) as call:
             stored = call.begin_step(checked_name(name), options)
             while stored is None:
@@ -54,14 +59,15 @@ class Steps:
                         raise
                 else:
                     _warn_if_changed(name, options, describe_call(function, args, kwargs))
-                    stored = _finish(call, name, value)
-            return cast(R, _replayed(stored))
+                    stored = _finish(call, name, returned, value)
+            return cast(R, returned.decode(_replayed(stored)))
 
     async def astep(
         self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
     ) -> R:
         """Like `Delivery.astep`."""
         options = self._options_for(function, args, kwargs)
+        returned = ResultType(self._codec, result_type(function))
         async with self._branches.acall() as call:
 
             def run(work: Callable[..., Any], *arguments: object) -> Awaitable[Any]:
@@ -79,10 +85,10 @@ class Steps:
                         raise
                 else:
                     _warn_if_changed(name, options, describe_call(function, args, kwargs))
-                    stored = await run(_finish, call, name, value)
+                    stored = await run(_finish, call, name, returned, value)
             if isinstance(stored, tuple) and not stored[1]:
                 await asyncio.sleep(1)  # a TaskGroup that has cancelled the step does so again
-            return cast(R, _replayed(stored))
+            return cast(R, returned.decode(_replayed(stored)))
 
     def _options_for(self, function: object, args: Any, kwargs: Any) -> dict[str, Any]:
         arguments, are_inferred = describe_call(function, args, kwargs)
@@ -107,9 +113,9 @@ def _warn_if_changed(name: str, options: dict[str, Any], now: tuple[str, bool]) 
         )
 
 
-def _finish(call: _native.Call, name: str, value: object) -> bytes:
+def _finish(call: _native.Call, name: str, returned: ResultType, value: object) -> bytes:
     try:
-        text = encode(value, f'the value of the step "{name}"')
+        text = returned.encode(value, f'the value of the step "{name}"')
     except EncodeError as error:  # the work is done, so the task must not compensate for it
         call.kill_job(str(error))
     return call.finish_step(text)

@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, TypeAlias
 
-from ._app import logger
+from ._connector import logger
 from ._errors import ConfigError
 
 Status: TypeAlias = dict[str, Any]

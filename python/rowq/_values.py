@@ -41,7 +41,9 @@ def _check_json(value: object, path: tuple[object, ...]) -> None:
         where = ".".join(map(str, path)) or "it"
         if isinstance(value, dict):
             raise ValueError(f"{where} has a key that is not a string")
-        raise ValueError(f"{where} has the type {type(value).__name__}; pass an id or a string")
+        raise ValueError(
+            f"{where} has the type {type(value).__name__}; annotate that type, or pass an id"
+        )
 
 
 def decode(stored: bytes | None) -> Any:

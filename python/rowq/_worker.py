@@ -21,8 +21,10 @@ from types import CoroutineType
 from typing import Any, Self, TypeVar
 
 from . import _native
-from ._app import NO_CONFIG, App, Handler, forward_log, logger
+from ._app import App, Handler
 from ._branches import must_cancel
+from ._codec import Codec
+from ._connector import forward_log, logger
 from ._delivery import Delivery, current
 from ._errors import (
     ArgumentError,
@@ -37,11 +39,13 @@ from ._errors import (
     Snooze,
     Suspended,
 )
+from ._hooks import HookRunner
 from ._option_types import DeclaredWorkerOptions
 from ._options import declared
 from ._replay import class_path, is_final
 from ._task_log import capture_task_logs
-from ._values import Duration, encode, microseconds
+from ._tasks import Task
+from ._values import Duration, microseconds
 from ._waiting import in_thread
 
 R = TypeVar("R")
@@ -54,7 +58,7 @@ _TICK = 0.05  # seconds between checks for log lines, and for coroutines to canc
 class WorkerOptions(DeclaredWorkerOptions):
     """The options of a `Worker`, which `rowq-worker` has as flags.
 
-    - `queues`: they take turns. Default: those that the app's tasks and schedules name.
+    - `queues`: those to serve. Default: `App.queues`.
     - `drain`: ends the worker when no job is due, running, scheduled or retrying.
     - `stuck_after`: how long a task may continue after its timeout.
 
@@ -68,10 +72,13 @@ class WorkerOptions(DeclaredWorkerOptions):
 
 
 def plan_for(app: App, options: dict[str, Any]) -> _native.WorkerPlan:
-    """Combines a worker's options with the app's file, which a `TestQueue` does not use."""
-    config = NO_CONFIG if app._test_queue else app._config
-    queues = options["queues"] or sorted(app._queues())
-    return config.plan(app._table, {"queues": queues}, declared(options))
+    """Combines a worker's options with the app's queues, limits and file."""
+    names = options["queues"] or sorted(app.queues)
+    if isinstance(names, str):
+        raise ConfigError(f'queues must be a list, such as ["{names}"]')
+    queues = [app._queue_options.get(name, {}) | {"name": name} for name in names]
+    limits = list(app._limits.values())
+    return app.connector._config.plan(app.connector.table, queues, limits, declared(options))
 
 
 def _has_stop_signal(control: int) -> bool:
@@ -167,11 +174,16 @@ class Worker:
         self._plan = plan_for(app, options)
         self._workers = self._plan.workers
         options["stuck_after"] = microseconds(options["stuck_after"], "stuck_after")
-        self._engine = self._when_server_has_room(control, app._engine)
+        self._engine = self._when_server_has_room(control, app._client.engine)
         if self._engine.url.startswith("sqlite::memory:"):
             raise ConfigError("a worker cannot share an in-memory database: use a file")
-        tasks = {kind: one.policy for kind, one in app._handlers.items()}
-        schedules = [] if app._test_queue else list(app._schedules.values())
+        self._hooks = HookRunner(app._client, app._hooks, app.tasks, self._wait_on_loop)
+        self._handlers, options["hooks"] = dict(app._handlers), self._hooks.watched
+        if self._hooks.watched:
+            task = Task(app._publisher, self._hooks.take_over, _native.hook_kind, Codec())
+            self._handlers[task.kind] = Handler(task, False, Exception, {})
+        tasks = {kind: one.policy for kind, one in self._handlers.items()}
+        schedules = list(app._schedules.values())
         try:
             self._native = self._when_server_has_room(
                 control, lambda: _native.Worker(self._engine, self._plan, options, tasks, schedules)
@@ -185,6 +197,8 @@ class Worker:
         _spawn(self._watch, mode, control)
         _spawn(self._tick)
         _spawn(self._forward_log)
+        if self._hooks.watched:
+            _spawn(self._hooks.serve, self._native)
         _spawn(self._serve)
 
     def _when_server_has_room(self, control: int, start: Callable[[], R]) -> R:
@@ -238,7 +252,7 @@ class Worker:
             culprit.set_blame("the task has blocked the event loop, so its process was ended")
 
     def _serve(self) -> None:
-        take, handlers = self._native.take, self._app._handlers
+        take, handlers = self._native.take, self._handlers
         while (job := take()) is not None:
             handler = handlers[job.task]
             if handler.is_async:
@@ -261,15 +275,15 @@ class Worker:
     def _run(self, job: _native.Job, handler: Handler) -> None:
         try:
             value = None
-            with self._enter(job):
+            with self._enter(job, handler):
                 value = self._call_function(job, handler)
-            _ack(job, value)
+            self._ack(job, handler, value)
         except BaseException as error:
             self._fail(job, handler, error)
 
     def _call_function(self, job: _native.Job, handler: Handler) -> object:
         try:
-            value = handler.task._run(job.payload)
+            value = handler.task._signature.call(job.payload)
             if isinstance(value, CoroutineType):  # a decorator has hidden an `async def`
                 value = asyncio.run_coroutine_threadsafe(
                     self._cancellable(job, value), self._event_loop()
@@ -279,12 +293,14 @@ class Worker:
             if branches := current.get()._branches:
                 branches.close()
 
-    def _enter(self, job: _native.Job) -> contextlib.AbstractContextManager[object]:
-        current.set(delivery := Delivery(self._app, job))
-        if not self._app._middleware:
+    def _enter(
+        self, job: _native.Job, handler: Handler
+    ) -> contextlib.AbstractContextManager[object]:
+        current.set(delivery := Delivery(handler.task, job))
+        if not self._app._run_middleware:
             return contextlib.nullcontext()
         with contextlib.ExitStack() as stack:
-            for manager in self._app._middleware:
+            for manager in self._app._run_middleware:
                 stack.enter_context(manager(delivery))
             return stack.pop_all()
 
@@ -295,6 +311,10 @@ class Worker:
                 loop.set_default_executor(_TrackingExecutor(max(32, self._workers)))
                 self._own_loop, self._loop = _spawn(_run_loop, loop), loop
             return self._loop
+
+    def _wait_on_loop(self, pending: Awaitable[object]) -> object:
+        awaiting = asyncio.wait_for(pending, None)
+        return asyncio.run_coroutine_threadsafe(awaiting, self._event_loop()).result()
 
     def _pass_to_loop(self, job: _native.Job, handler: Handler) -> None:
         try:
@@ -320,9 +340,9 @@ class Worker:
         try:
             value = None
             job.move_to_this_thread()
-            with self._enter(job):
-                value = await self._cancellable(job, handler.task._run(job.payload))
-            _ack(job, value)
+            with self._enter(job, handler):
+                value = await self._cancellable(job, handler.task._signature.call(job.payload))
+            self._ack(job, handler, value)
         except BaseException as error:
             self._fail(job, handler, error)
         finally:
@@ -336,8 +356,13 @@ class Worker:
         delivery._main = running
         _TrackingExecutor.calls.set(calls := set[Future[Any]]())
         try:
-            async with self._app._around_coroutine():
+            if not self._app._coroutine_middleware:
                 return await coroutine
+            async with contextlib.AsyncExitStack() as stack:
+                for manager in self._app._coroutine_middleware:
+                    await stack.enter_async_context(manager(delivery))
+                return await coroutine
+            return None
         except asyncio.CancelledError as error:
             if cause := job.interruption:
                 raise Interrupted(cause) from error
@@ -354,6 +379,16 @@ class Worker:
         for running, job in self._coroutines.items():
             if must_cancel(job) and not running.cancelling():
                 running.cancel()
+
+    def _ack(self, job: _native.Job, handler: Handler, value: object) -> None:
+        self._hooks.remember(job, value, None)
+        signature = handler.task._signature
+        try:
+            result = signature.result.encode(value, "the task's result") if job.keeps_result else ""
+        except EncodeError as error:  # the job dies only if its push has asked for the result
+            job.ack_without_result(str(error))
+        else:
+            job.ack(result)
 
     def _fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
         if os.getpid() != self._process:  # the task has forked, and the child has come back
@@ -390,6 +425,7 @@ class Worker:
                 )
         except Exception:  # a faulty log handler must not cost the job its outcome
             sys.excepthook(*sys.exc_info())
+        self._hooks.remember(job, None, error)
         job.fail(f"{RAISED}{class_path(type(error))}", trace, dies, delay)
 
 
@@ -426,15 +462,6 @@ def _without_own_frames(error: BaseException) -> BaseException:
     while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") == "rowq":
         frames = frames.tb_next
     return error.with_traceback(frames)
-
-
-def _ack(job: _native.Job, value: object) -> None:
-    try:
-        result = encode(value, "the task's result") if job.keeps_result else ""
-    except EncodeError as error:  # the job dies only if its push has asked for the result
-        job.ack_without_result(str(error))
-    else:
-        job.ack(result)
 
 
 def _spawn(target: Callable[..., None], *args: object) -> threading.Thread:

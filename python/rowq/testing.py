@@ -3,13 +3,29 @@
 import time
 from typing import Any, Self
 
-from ._app import App, new_engine
+from . import _native
+from ._app import App
+from ._connector import Connector, new_engine
 from ._errors import ConfigError, RetryAfter, WaitTimeoutError
-from ._tasks import NewJob, Task
+from ._jobs import Job
+from ._pushes import NewJob, Push
+from ._tasks import Task
 from ._values import MAX_DURATION, Duration, Id, microseconds
 from ._worker import Worker, WorkerOptions
 
 __all__ = ["TestQueue"]
+
+
+class _TemporaryConnector(Connector):
+    def __init__(self, engine: _native.Engine, original: Connector, use_connections: bool) -> None:
+        super().__init__(engine.url)
+        self.engine, self.original, self._use_connections = engine, original, use_connections
+
+    def connection(self, given: object) -> object:
+        return self.original.connection(given) if self._use_connections else None
+
+    def _engine(self, session: object = None) -> _native.Engine:
+        return self.engine
 
 
 class TestQueue:
@@ -44,16 +60,21 @@ class TestQueue:
         self.use_connections = use_connections
 
     def __enter__(self) -> Self:
-        if self._app._test_queue is not None:
+        if isinstance(self._app.connector, _TemporaryConnector):
             raise ConfigError("the app already uses a TestQueue")
-        self._app._test_queue = self
+        self._original = self._app.connector
+        self._app.connector = _TemporaryConnector(
+            self._engine, self._original, self.use_connections
+        )
+        self._app.push_middleware(self._record)
         return self
 
     def __exit__(self, *_: object) -> None:
         if self._worker:
             self._worker.stop()
             self._worker._on_error = None
-        self._app._test_queue = self._worker = None
+        self._app.connector, self._worker = self._original, None
+        self._app.remove(self._record)
         self._errors.clear()
         del self._engine
 
@@ -109,7 +130,7 @@ class TestQueue:
         return {job.options["queue"] for job in self.pushed() if job.kind in self._app._handlers}
 
     def _start(self) -> Worker:
-        self._queues |= self._app._queues() | self._own_queues()
+        self._queues |= self._app.queues | self._own_queues()
         worker = Worker(self._app, WorkerOptions(queues=sorted(self._queues), workers=1, grace=1))
         worker._on_error = self._errors.append
         worker.start()
@@ -128,11 +149,15 @@ class TestQueue:
         finally:
             worker._native.set_suspended(True)
 
-    def _keep_results(self, fields: list[dict[str, Any]]) -> None:
-        for one in fields:
-            if one.get("keep_result") is not None or one.get("group"):
-                one["keep_result"] = microseconds(MAX_DURATION, "keep_result")
-
-    def _record(self, jobs: list[NewJob[Any]], pushed: list[tuple[Id, str]]) -> None:
-        for job, (id, _) in zip(jobs, pushed, strict=False):
-            self._jobs.setdefault(id, job)
+    def _record(self, jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
+        pushed = push(
+            [
+                job.using(keep_result=MAX_DURATION)
+                if job.options.get("keep_result") or job.options.get("group")
+                else job
+                for job in jobs
+            ]
+        )
+        for new, job in zip(jobs, pushed, strict=False):
+            self._jobs.setdefault(job.id, new)
+        return pushed

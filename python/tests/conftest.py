@@ -64,7 +64,7 @@ def url(server, tmp_path, monkeypatch):
     if server == "sqlite":
         address = f"sqlite:{tmp_path}/rowq.db"
     elif base := os.environ.get(f"ROWQ_TEST_{server.upper()}"):
-        database = rowq._app.new_engine(base, "unused", is_temporary=True)
+        database = rowq._connector.new_engine(base, "unused", is_temporary=True)
         address = database.url
     else:
         (pytest.fail if os.environ.get("ROWQ_REQUIRE") else pytest.skip)(f"no {server} server")

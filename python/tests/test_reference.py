@@ -37,6 +37,7 @@ def describe(item):
 
 def test_the_reference_is_up_to_date():
     items = [getattr(rowq, name) for name in dict.fromkeys(FIRST.split() + rowq.__all__)]
+    items.remove(rowq.Push)  # a type alias
     errors = [one for one in items if isinstance(one, type) and issubclass(one, BaseException)]
     parts = [
         "# Python reference",

@@ -245,7 +245,7 @@ def test_a_decorator_may_add_arguments_and_hide_a_coroutine(app):
 def test_a_schedule_runs_within_the_middleware(app):
     seen = []
 
-    @app.middleware
+    @app.run_middleware
     @contextlib.contextmanager
     def trace(job):
         seen.append(job)

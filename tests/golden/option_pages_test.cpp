@@ -112,6 +112,9 @@ class ConnectionOptions(TypedDict, total=False):
 class KindOptions(TypedDict, total=False):
 {}
 
+class QueueOptions(TypedDict, total=False):
+{}
+
 @dataclass(frozen=True, kw_only=True)
 class DeclaredWorkerOptions:
 {})";
@@ -120,6 +123,7 @@ class DeclaredWorkerOptions:
         "../../../python/rowq/_option_types.py",
         fmt::format(
             source, python_fields({connection}), python_fields({kind}),
+            python_fields({subscription, kind}),
             python_fields({worker, subscription, kind}, " = None")));
 }
 

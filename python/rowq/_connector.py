@@ -1,0 +1,192 @@
+"""How an app reaches its database.
+
+A framework has its own settings, transactions and rules about threads, and a test wants another
+database. Both replace the app's `Connector`, so nothing else has to know about them.
+"""
+
+import atexit
+import contextlib
+import functools
+import json
+import logging
+import os
+import re
+import sqlite3
+import sys
+import weakref
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeAlias, TypeVar, Unpack
+from urllib.parse import quote
+
+from . import _native, _sessions
+from ._errors import ConfigError, SchemaError
+from ._option_types import ConnectionOptions
+from ._options import declared, reject_unknown
+from ._waiting import in_thread
+
+R = TypeVar("R")
+Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
+
+MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
+NO_CONFIG = _native.Config("", {})
+logger = logging.getLogger("rowq")
+_connectors: "weakref.WeakSet[Connector]" = weakref.WeakSet()
+
+
+class Connector:
+    """An app's way to its job table. [Subclass it](extending.md#connectors) to fit a framework.
+
+    It takes the arguments of `App`, and connects on first use, and again after a fork. `table` is
+    the table's name. A subclass must be thread safe.
+    """
+
+    def __init__(
+        self,
+        db: str | None = None,
+        *,
+        table: str | None = None,
+        config: str | os.PathLike[str] = "",
+        create_tables: bool = True,
+        **options: Unpack[ConnectionOptions],
+    ) -> None:
+        if not isinstance(db, str | None) or db == "" or not isinstance(table, str | None):
+            raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
+        reject_unknown("an app", options, ConnectionOptions)
+        self._config = _native.Config(os.path.abspath(config) if config else "", declared(options))
+        self._db = _normalized(db or self._config.url())
+        self.table = self._config.table if table is None else table
+        self._create_tables = create_tables
+        self._engines: dict[tuple[int, str], _native.Engine] = {}  # by process and URL
+        _connectors.add(self)
+
+    def url(self) -> str:
+        """Returns the URL for rowq's own connections. It is asked before each use."""
+        return self._db
+
+    def connection(self, given: object) -> object:
+        """Returns the connection in whose transaction a push is written, or None for rowq's own.
+
+        `given` is the option `connection`, or None. By default, it is returned.
+        """
+        return given
+
+    async def run_blocking(self, call: Callable[[], R]) -> R:
+        """Runs the push of a coroutine that has no asynchronous connection. Default: on a thread.
+
+        `call` asks for the `connection` again, and needs the caller's context variables.
+        """
+        return await in_thread(call)
+
+    def around_hook(self) -> contextlib.AbstractContextManager[object]:
+        """Encloses each call of a hook, for example to close the connections that it has opened."""
+        return contextlib.nullcontext()
+
+    def setup_hint(self) -> str:
+        """Returns the advice in the error about a missing table."""
+        return f'run "rowq init --table {self.table}"'
+
+    def close(self) -> None:
+        """Closes rowq's connections, as the interpreter's exit does. A later use opens new ones."""
+        self._engines.clear()
+
+    def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:
+        process, url = os.getpid(), self.url()
+        # While the caller's transaction locks a SQLite file, nobody else can set it up.
+        locked = session if session and session.holds_file and ":memory:" not in url else None
+        if locked and (process, url) not in self._engines:
+            url = url.partition("?")[0] + "?mode=ro"
+        if (engine := self._engines.get((process, url))) is not None:
+            return engine
+        engine = new_engine(url, self.table, config=self._config)
+        if not (locked and self._create_tables):
+            # The tables of a private in-memory database only describe those of the application.
+            if not engine.open(self._create_tables or url == "sqlite::memory:"):
+                raise SchemaError(f"there is no table {self.table}: {self.setup_hint()}")
+        elif not engine.open(False):
+            for statement in engine.creation_sql():
+                locked.run(statement, [])
+            return engine  # not kept, because the transaction may roll the tables back
+        return self._engines.setdefault((process, url), engine)
+
+
+class Client:
+    """What the tasks and job handles of an app share. They follow when `connector` is replaced."""
+
+    def __init__(self, connector: Connector) -> None:
+        self.connector = connector
+
+    def engine(self) -> _native.Engine:
+        return self.connector._engine()
+
+    def write(self, given: object, write: Write[R]) -> R:
+        if (connection := self.connector.connection(given)) is None:
+            return self._write_in(write, None)
+        with _sessions.adapt(connection) as session:
+            return self._write_in(write, session)
+
+    async def awrite(self, given: object, write: Write[R]) -> R:
+        connection = self.connector.connection(given)
+        if connection is None or (given is None and not _sessions.is_async(connection)):
+            return await self.connector.run_blocking(lambda: self.write(given, write))
+        return await _sessions.push_async(connection, functools.partial(self._write_in, write))
+
+    def _write_in(self, write: Write[R], session: _sessions.Session | None) -> R:
+        if session is not None:
+            session.check_database(self.connector.url())
+        engine = self.connector._engine(session)
+        result = write(engine, session)
+        forward_log(engine)
+        return result
+
+
+def _normalized(url: str) -> str:
+    """Drops SQLAlchemy's driver name, and ties a SQLite file to the present working directory."""
+    url = re.sub(r"^(postgresql|mysql|mariadb)\+\w+:", r"\1:", url)
+    if not url.startswith("sqlite:") or url.startswith(("sqlite:/", "sqlite::memory:")):
+        return url
+    return f"sqlite:{quote(os.getcwd().rstrip('/'))}/{url.removeprefix('sqlite:')}"
+
+
+def new_engine(
+    url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
+) -> _native.Engine:
+    if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
+        raise ConfigError(
+            "this Python has a private copy of SQLite, and two copies in one process break each "
+            "other's locks and lose data: use a Python that links libsqlite3.so.0, such as that of "
+            "your distribution, Docker's python image or conda, or use a database server"
+        )
+    if url.lower().startswith(("mysql:", "mariadb:")):
+        for plugin in MARIADB_PLUGINS.glob("*.so"):
+            _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
+    return _native.Engine(url, table, config, is_temporary)
+
+
+def _probe_sqlite() -> bool:
+    """Whether Python's sqlite3 module sees a global setting that the extension makes."""
+    with contextlib.closing(sqlite3.connect(":memory:")) as probe:
+        before = _native.soft_heap_limit(-1)
+        mark = (before or 2**62) - 1
+        _native.soft_heap_limit(mark)
+        try:
+            return bool(probe.execute("PRAGMA soft_heap_limit").fetchone()[0] == mark)
+        finally:
+            _native.soft_heap_limit(before)
+
+
+_SHARES_SQLITE = _probe_sqlite()
+
+
+def forward_log(engine: _native.Engine) -> None:
+    for level, message, event in engine.take_log():
+        try:
+            logger.log(level, "%s", message, extra={"rowq": json.loads(event)})
+        except Exception:  # a faulty filter or handler must not fail a push that has committed
+            sys.excepthook(*sys.exc_info())
+
+
+@atexit.register
+def _close_connectors() -> None:
+    for connector in list(_connectors):
+        connector.close()

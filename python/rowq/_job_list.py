@@ -1,0 +1,93 @@
+"""Lists the jobs in the table, and changes many at once."""
+
+from collections.abc import Iterable
+from typing import Any, TypedDict, Unpack
+
+from ._connector import Client
+from ._errors import ConfigError
+from ._jobs import Job, JobInfo, ids_of, read_info
+from ._options import reject_unknown
+from ._tasks import Task
+from ._values import Id
+from ._waiting import awaitable
+
+_MAX_PAGE = 1_000
+
+
+class JobFilter(TypedDict, total=False):
+    """The keywords of `Jobs`. A job must meet all of them.
+
+    - `state`: one of those of `rowq ls`, such as "due", "retrying" or "dead".
+    - `queue`, `kind`: the exact name. A task stands for its kind.
+    - `ids`: jobs or their ids. An empty list selects nothing.
+    - `search`: occurs in the arguments' JSON or the last error. Case matters.
+    """
+
+    state: str
+    queue: str
+    kind: Task[..., Any] | str
+    ids: Iterable[Job[Any] | Id]
+    search: str
+
+
+class Jobs:
+    """The jobs that have a row, such as queued and dead ones; see `App.jobs`. Thread safe.
+
+    An action returns the number of jobs that it has changed, or with `dry_run` would change. It
+    skips running jobs, and commits every 1,000 jobs. All methods raise `ConfigError` for an invalid
+    filter. An action also does so without a filter, and for one that is None or empty text.
+    """
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+
+    def list(self, *, limit: int = 100, **filters: Unpack[JobFilter]) -> list[JobInfo]:
+        """Returns up to `limit` jobs, in the order of `rowq ls`."""
+        if not isinstance(limit, int) or limit < 1:
+            raise ConfigError(f"limit must be a whole number of at least 1, not {limit!r}")
+        query, found = _native_filter(filters), list[JobInfo]()
+        while query.get("ids") != [] and query.get("cursor") != "" and len(found) < limit:
+            query["limit"] = min(limit - len(found), _MAX_PAGE)
+            rows, query["cursor"] = self._client.engine().list_jobs(query)
+            found += map(read_info, rows)
+        return found
+
+    def cancel(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
+        """Cancels queued jobs. `Job.cancel` also stops a running one."""
+        return self._change("cancel", dry_run, filters)
+
+    def redrive(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
+        """Runs dead jobs again from attempt 1. Select cancelled ones by `state` or `ids`."""
+        return self._change("redrive", dry_run, filters)
+
+    def retry_now(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
+        """Ends the backoff of retrying jobs. Select scheduled ones by `state` or `ids`."""
+        return self._change("retry_now", dry_run, filters)
+
+    def delete(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
+        """Deletes jobs for good."""
+        return self._change("delete", dry_run, filters)
+
+    alist = awaitable(list)
+    acancel = awaitable(cancel)
+    aredrive = awaitable(redrive)
+    aretry_now = awaitable(retry_now)
+    adelete = awaitable(delete)
+
+    def _change(self, action: str, dry_run: bool, filters: JobFilter) -> int:
+        query = _native_filter(filters)
+        if not query or any(value in (None, "") for value in query.values()):
+            raise ConfigError(f'{action}() needs a value for each filter, such as state="dead"')
+        if query.get("ids") == []:
+            return 0
+        return self._client.engine().change_jobs(action, query, bool(dry_run))
+
+
+def _native_filter(filters: JobFilter) -> dict[str, Any]:
+    reject_unknown("a filter of jobs", filters, JobFilter)
+    query: dict[str, Any] = dict(filters)
+    if isinstance(task := query.get("kind"), Task):
+        query["kind"] = task.kind
+    if query.get("ids") is not None:
+        query["ids"] = ids_of(query["ids"])
+    return query

@@ -323,6 +323,8 @@ json AdminJson::of(const ScheduleInfo& info) {
     if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;
     if (!schedule.headers.empty()) object["headers"] = schedule.headers;
     if (!schedule.columns.empty()) object["columns"] = schedule.columns;
+    if (info.declared) object["declared"] = true;
+    if (info.retired) object["retired"] = true;
     if (info.next_run) object["next_run"] = time_text(*info.next_run);
     if (info.last_run) object["last_run"] = time_text(*info.last_run);
     if (info.last_job) object["last_job"] = *info.last_job;

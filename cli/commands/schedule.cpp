@@ -107,22 +107,28 @@ void run_schedule_add(const GlobalOptions& globals, const ScheduleCommand& comma
         fmt::format("schedule {} {}; {}", schedule.name, to_string(change), state));
 }
 
+const char* schedule_state(const ScheduleInfo& info) {
+    if (info.paused()) return "paused";
+    if (info.retired) return "retired";
+    return info.error.empty() ? "active" : "failing";
+}
+
 std::vector<std::string> schedule_cells(const ScheduleInfo& info, Timestamp now) {
     const auto relative = [&](std::optional<Timestamp> time) {
         return time ? format_relative_time(*time - now) : "-";
     };
     const auto& schedule = info.schedule;
-    const char* const state = info.paused() ? "paused" : info.error.empty() ? "active" : "failing";
     return {
         schedule.name,
         timing_text(schedule),
         schedule.queue.empty() ? "-" : schedule.queue,
         schedule.kind.empty() ? "-" : schedule.kind,
-        state,
-        relative(info.next_run),
+        schedule_state(info),
+        info.retired ? "-" : relative(info.next_run),
         relative(info.last_run),
         info.last_job.value_or("-"),
-        relative(info.last_skipped)};
+        relative(info.last_skipped),
+        info.declared ? "while declared" : "until deleted"};
 }
 
 void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
@@ -143,7 +149,8 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
         print_line("There are no schedules. Add one with \"rowq schedule add\".");
     else
         print_table(
-            {"NAME", "WHEN", "QUEUE", "KIND", "STATE", "NEXT", "LAST", "LAST JOB", "SKIPPED"},
+            {"NAME", "WHEN", "QUEUE", "KIND", "STATE", "NEXT", "LAST", "LAST JOB", "SKIPPED",
+             "RUNS"},
             std::move(cells));
     if (!failures.empty()) print_line("");
     for (const auto& failure : failures) print_line(printable(on_one_line(failure)));

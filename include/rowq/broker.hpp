@@ -272,11 +272,11 @@ public:
         return subscribe(route.table, route.queue, std::move(handler), std::move(codec));
     }
 
-    /// Declares a schedule, which start() stores as Admin::add_schedule() does. Declaring it at every
-    /// start is safe: it keeps its pause, and its next run unless the timing has changed.
+    /// Declares a schedule, which start() stores. It keeps its pause and its due runs, also if only
+    /// its name has changed. Only brokers that declare it run it, so it stops with the last of them.
     ///
-    /// A running broker enqueues the jobs of all stored schedules of the tables that it subscribes
-    /// to or declares a schedule for, unless one of its subscriptions drains.
+    /// A running broker also enqueues the jobs of Admin::add_schedule() for the tables that it
+    /// subscribes to or declares a schedule for. It enqueues none if one of its subscriptions drains.
     ///
     /// @throws Error `invalid_config` if the schedule is invalid or its name was declared before;
     ///   `closed` if the broker has started. start() throws if the schedule does not fit the table,

@@ -86,6 +86,12 @@ struct ScheduleInfo {
     std::optional<Timestamp> last_skipped = {}; ///< the latest run that `skip` left out
     /// Why the latest attempt to enqueue failed. Empty after a success or a change.
     std::string error = {};
+    /// It comes from Broker::schedule() or a configuration file, so only the processes that declare
+    /// it enqueue its jobs. False after Admin::add_schedule().
+    bool declared = false;
+    /// No process that declares it has taken `next_run`, although other processes were running. It
+    /// continues from that run when one starts.
+    bool retired = false;
 
     /// True if an operator paused the schedule.
     [[nodiscard]] bool paused() const noexcept { return !next_run; }
@@ -98,7 +104,7 @@ struct SchedulePage {
     bool more = false;                        ///< more schedules follow the last one
 };
 
-/// Sums up the schedules of a table. Each counts as exactly one of active, paused and failing.
+/// Sums up the schedules of a table. Each is active, paused or failing; retired ones are left out.
 struct ScheduleStats {
     std::int64_t active = 0;              ///< schedules that are neither paused nor failing
     std::int64_t paused = 0;              ///< schedules that an operator has paused

@@ -227,7 +227,8 @@ class App:
     ) -> None:
         """Has the workers push `job` at the times of `cron`, or `every` so often.
 
-        A starting worker stores the schedule under `name`, until `rowq schedule` deletes it.
+        It runs while a worker whose code declares it does, so you can
+        [remove or rename it](../enqueue-jobs/schedules.md#removing-and-renaming) in any release.
         `missed` says which runs to make up after downtime, and `overlap` what to do while the
         previous job is unfinished. No result is kept. Raises `ConfigError`.
         """

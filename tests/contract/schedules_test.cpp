@@ -62,6 +62,13 @@ protected:
         return started;
     }
 
+    [[nodiscard]] Broker declaring_broker(const std::vector<Schedule>& schedules) {
+        auto started = broker();
+        for (const auto& schedule : schedules) started.schedule(jobs(), schedule);
+        started.start();
+        return started;
+    }
+
     std::optional<Broker> client;
 };
 ROWQ_CASES(Schedules, cases_of(ClaimStrategy::lease));
@@ -134,6 +141,53 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     EXPECT_TRUE(admin().delete_schedule("s"));
     EXPECT_FALSE(admin().delete_schedule("s"));
     EXPECT_EQ(error_of([&] { admin().pause_schedule("s"); }).value().code(), ErrorCode::not_found);
+}
+
+TEST_P(Schedules, run_only_where_they_are_declared) {
+    admin().add_schedule(rare()); // as version 0.10 has stored a declaration
+    declaring_broker({rare(), rare("kept")}).stop();
+    admin().add_schedule(rare("added"));
+    make_due();
+    EXPECT_FALSE(run_once(jobs()));
+    const auto newer = declaring_broker({rare("kept")});
+    ASSERT_TRUE(eventually([&] { return count() == 2; }));
+    EXPECT_EQ(count("payload = 's'"), 0);
+    const auto rolled_back = declaring_broker({rare()});
+    EXPECT_TRUE(eventually([&] { return count("payload = 's'") == 1; }));
+}
+
+TEST_P(Schedules, keep_their_state_under_a_new_name) {
+    auto schedule = rare();
+    schedule.overlap = Overlap::skip;
+    const auto older = declaring_broker({schedule});
+    admin().run_schedule("s");
+    admin().pause_schedule("s");
+    schedule.name = "new";
+    declaring_broker({schedule}).stop();
+    EXPECT_FALSE(admin().show_schedule("s"));
+    EXPECT_TRUE(admin().resume_schedule("new"));
+    make_due();
+    auto twin = schedule;
+    twin.name = "twin";
+    const auto newer = declaring_broker({schedule, twin});
+    EXPECT_TRUE(eventually([&] { return stored("new").last_skipped.has_value(); }));
+    EXPECT_EQ(count(), 1);
+    EXPECT_EQ(admin().schedules().schedules.size(), 2U);
+}
+
+TEST_P(Schedules, of_a_withdrawn_release_are_taken_back_or_retired) {
+    const auto older = declaring_broker({rare()});
+    auto renamed = rare();
+    renamed.name = "new";
+    declaring_broker({renamed, rare("extra")}).stop();
+    make_due();
+    ASSERT_TRUE(eventually([&] { return count() == 1 && stored("extra").retired; }));
+    EXPECT_TRUE(stored().last_job);
+    EXPECT_EQ(admin().schedule_stats().failing, 0);
+    EXPECT_EQ(admin().schedule_stats().overdue, 0ms);
+    EXPECT_EQ(admin().add_schedule(rare("extra")), ScheduleChange::updated);
+    EXPECT_TRUE(eventually([&] { return count() == 2; }));
+    EXPECT_FALSE(stored("extra").retired);
 }
 
 TEST_P(Schedules, keep_their_due_runs_through_an_edit_and_a_pause) {

@@ -10,6 +10,24 @@
 
 namespace rowq::detail::broker {
 
+namespace {
+
+std::vector<std::string> follow_renames(cron::ScheduleStore& store, const cron::Declarations& own) {
+    constexpr std::size_t page_size = 500;
+    std::vector<std::string> messages;
+    for (std::string after;;) {
+        const auto page = store.page(after, page_size).found;
+        for (const auto& stored : page) {
+            if (auto message = cron::follow_rename(store, own, stored.info))
+                messages.push_back(std::move(*message));
+        }
+        if (page.size() < page_size) return messages;
+        after = page.back().info.schedule.name;
+    }
+}
+
+} // namespace
+
 void BrokerSchedules::declare(TableSpec table, Schedule schedule) {
     const auto table_name = table.name();
     const auto name = schedule.name;
@@ -38,7 +56,13 @@ void BrokerSchedules::open(
         throw Error(
             ErrorCode::invalid_config,
             "schedules are stored in the control tables: remove use_control_tables(false)");
-    for (const auto& [name, declared] : declared_) store(database, effects, declared);
+    const auto warn = [&options](std::string_view table, std::string_view text) {
+        options.observer->on(
+            {.kind = Event::Kind::warning, .subscription = table, .table = table, .text = text});
+    };
+    for (const auto& [name, declared] : declared_) {
+        for (const auto& renamed : store(database, effects, declared)) warn(name, renamed);
+    }
 
     // A broker that drains must run out of jobs, so it does not add any.
     const auto drains = [](const auto& config) { return config.options->drain || config.only_job; };
@@ -64,15 +88,11 @@ void BrokerSchedules::open(
                  .table = table,
                  .count = jobs});
         };
-        callbacks.warn = [table, &options](std::string_view text) {
-            options.observer->on(
-                {.kind = Event::Kind::warning,
-                 .subscription = table,
-                 .table = table,
-                 .text = text});
-        };
+        callbacks.warn = [table, warn](std::string_view text) { warn(table, text); };
+        auto own = declared_.contains(table) ? declared_.at(table).schedules : cron::Declarations();
         runners_.emplace_back(
-            runtime, database, *options.clock, table, polls.at(table), std::move(callbacks));
+            runtime, database, *options.clock, table, polls.at(table), std::move(own),
+            std::move(callbacks));
     }
 }
 
@@ -99,21 +119,24 @@ const TableSpec& BrokerSchedules::description(
     return *ranked.rbegin()->second;
 }
 
-void BrokerSchedules::store(
+std::vector<std::string> BrokerSchedules::store(
     db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
     bool dry_run) try {
     const auto limits = database.lock_limits(default_lock_timeout);
     cron::ScheduleStore stored(database, declared.table.name(), limits);
     stored.require();
     const cron::ScheduledJobs jobs(database, declared.table, effects, limits);
+    std::vector<std::string> renamed;
+    if (!dry_run) renamed = follow_renames(stored, declared.schedules);
     for (const auto& [name, schedule] : declared.schedules) try {
             if (dry_run)
                 jobs.check(schedule);
             else
-                cron::declare(stored, jobs, schedule);
+                cron::save(stored, jobs, schedule, true);
         } catch (const Error& error) {
             throw cron::about_schedule(error, name);
         }
+    return renamed;
 } catch (const Error& error) {
     throw error.at(declared.table.name(), "");
 }

@@ -38,10 +38,11 @@ public:
 private:
     struct Declared {
         TableSpec table;
-        std::map<std::string, Schedule> schedules = {}; // by name
+        cron::Declarations schedules = {};
     };
 
-    static void store(
+    // Returns a message for each schedule that it has renamed.
+    static std::vector<std::string> store(
         db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
         bool dry_run = false);
     [[nodiscard]] const TableSpec& description(

@@ -62,6 +62,27 @@ Progress progress_of(
     return progress;
 }
 
+bool is_foreign(const ScheduleInfo& info, const Declarations& own) {
+    return info.declared && !own.contains(info.schedule.name);
+}
+
+// Returns false if the name is taken, or the schedule is no longer `former`.
+bool rename_schedule(ScheduleStore& store, const Schedule& former, const std::string& name) {
+    return until_uncontended([&]() -> std::optional<bool> {
+        if (!store.find(name).found.empty()) return false;
+        const auto reading = store.find_to_change(former.name);
+        if (reading.found.empty()) return false;
+        const auto& stored = reading.found.front();
+        if (!stored.info.declared || stored.info.schedule != former) return false;
+        auto progress = progress_of(stored, reading.now);
+        if (stored.info.last_job) progress.add_former_traits(job_traits(former));
+        if (!store.rename(
+                stored, name, progress.encode(stored.next_revision(), stored.info.next_run)))
+            return std::nullopt;
+        return true;
+    });
+}
+
 struct EnqueuedRuns {
     bool committed = false;
     std::optional<Id> last_job = {};
@@ -110,17 +131,20 @@ bool blocks_next_run(
                stored.info, progress_of(stored, database_now).former_traits(), now, database_now);
 }
 
-ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule) {
+ScheduleChange save(
+    ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule, bool is_declared) {
     check_schedule(schedule);
     jobs.check(schedule);
     return until_uncontended([&]() -> std::optional<ScheduleChange> {
         const auto reading = store.find_to_change(schedule.name);
         if (reading.found.empty()) {
-            if (!store.insert(schedule, Timing(schedule).next(reading.now))) return std::nullopt;
+            if (!store.insert(schedule, is_declared, Timing(schedule).next(reading.now)))
+                return std::nullopt;
             return ScheduleChange::added;
         }
         const auto& stored = reading.found.front();
-        if (stored.info.schedule == schedule) return ScheduleChange::unchanged;
+        if (stored.info.schedule == schedule && stored.info.declared == is_declared)
+            return ScheduleChange::unchanged;
         auto next = stored.info.next_run;
         const bool restarts = next && !has_same_timing(stored.info.schedule, schedule);
         auto progress = progress_of(stored, reading.now, restarts ? &schedule : nullptr);
@@ -129,10 +153,25 @@ ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Sc
             next = progress.next();
         }
         if (stored.info.last_job) progress.add_former_traits(job_traits(stored.info.schedule));
-        if (!store.redefine(stored, schedule, next, progress.encode(stored.next_revision(), next)))
+        if (!store.redefine(
+                stored, schedule, is_declared, next, progress.encode(stored.next_revision(), next)))
             return std::nullopt;
         return ScheduleChange::updated;
     });
+}
+
+std::optional<std::string> follow_rename(
+    ScheduleStore& store, const Declarations& own, const ScheduleInfo& former) {
+    if (!is_foreign(former, own)) return std::nullopt;
+    auto renamed = former.schedule;
+    for (const auto& [name, schedule] : own) {
+        renamed.name = name;
+        if (renamed == schedule && rename_schedule(store, former.schedule, name))
+            return fmt::format(
+                "schedule \"{}\" continues as \"{}\", which has the same job and times; if both are meant to run, give them different payloads or headers",
+                printable(former.schedule.name), name);
+    }
+    return std::nullopt;
 }
 
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
@@ -171,12 +210,13 @@ std::optional<Id> run_now(
 // transaction does nothing unless the row is still the one that was read.
 Advanced run_if_due(
     ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
-    const std::string& name, const Clock& clock) {
+    const std::string& name, const Clock& clock, const Declarations& own) {
     const auto reading = store.find_to_change(name);
     if (reading.found.empty()) return {};
     const auto& stored = reading.found.front();
     const auto first = stored.info.next_run;
     if (!first || (*first > reading.now && !stored.is_readable)) return {};
+    if (is_foreign(stored.info, own)) return {.is_foreign = *first <= reading.now};
 
     const auto& schedule = readable_schedule(stored);
     const Timing timing(schedule);

@@ -1,5 +1,9 @@
 // The changes that can be made to a stored schedule. Each reads the row, decides, and writes unless
 // the row has changed in the meantime.
+//
+// A schedule that is removed from the code must stop. But a starting process cannot delete those
+// that it does not know: they may belong to another program, or to a release that outlives this one.
+// So nothing is deleted, and a declared schedule is run only by the processes that declare it.
 #pragma once
 
 #include "engine/cron/schedule_store.hpp"
@@ -8,17 +12,28 @@
 #include <rowq/clock.hpp>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
 namespace rowq::detail::cron {
+
+// The schedules that this process declares for a table, by name.
+using Declarations = std::map<std::string, Schedule>;
 
 // Returns the error with the schedule's name in front of its text.
 [[nodiscard]] Error about_schedule(const Error& error, std::string_view name);
 
 // Adds a schedule or replaces its definition. A pause stays, and so do the runs that are due.
 // Throws `invalid_config` if the schedule is invalid or does not fit the table.
-ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule);
+ScheduleChange save(
+    ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule, bool is_declared);
+
+// Renames the row `former`, if another process has declared it and it differs only in its name from
+// one of `own` that has no row. Both releases thus share one row, and no run gets two jobs or none.
+// Returns a message for the log if it has done so.
+[[nodiscard]] std::optional<std::string> follow_rename(
+    ScheduleStore& store, const Declarations& own, const ScheduleInfo& former);
 
 // These throw `invalid_config` if there is no such schedule.
 // Returns false if the schedule was in that state already.
@@ -29,13 +44,14 @@ std::optional<Id> run_now(ScheduleStore& store, const ScheduledJobs& jobs, const
 struct Advanced {
     bool by_this_call = false; // false: another process has done it or is doing it
     std::string queue = {};
-    std::size_t jobs = 0; // that were added to `queue`
+    std::size_t jobs = 0;    // that were added to `queue`
+    bool is_foreign = false; // it is due, but only other processes declare it
 };
 // Enqueues the jobs for the runs that are due, and moves the schedule's next run past them.
 // Also moves that run back if the database's clock has gone back.
 [[nodiscard]] Advanced run_if_due(
     ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
-    const std::string& name, const Clock& clock);
+    const std::string& name, const Clock& clock, const Declarations& own = {});
 
 // Whether the schedule skips its runs because its latest job is unfinished. `stored` must come from
 // ScheduleStore::find_to_change(). `now` is the time by the workers' clock.

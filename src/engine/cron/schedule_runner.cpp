@@ -1,9 +1,10 @@
 #include "engine/cron/schedule_runner.hpp"
 
 #include "engine/control/shared_state.hpp"
-#include "engine/cron/schedule_changes.hpp"
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/worker_name.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -45,6 +46,13 @@ void RunPlanner::back_off(const UpcomingRun& run, Time now) {
     entry.until = now + backoff.delay(++entry.failures);
 }
 
+bool RunPlanner::wait_for_others(const UpcomingRun& run, Time now) {
+    auto& entry = entry_for(run);
+    const bool is_first = !std::exchange(entry.has_waited_for_others, true);
+    entry.until = now + (is_first ? std::chrono::seconds(5) : std::chrono::days(1));
+    return is_first;
+}
+
 RunPlanner::Waiting& RunPlanner::entry_for(const UpcomingRun& run) {
     auto& entry = waiting_[run.name];
     if (entry.revision != run.revision) entry = {.revision = run.revision};
@@ -82,8 +90,10 @@ bool will_pass(const Error& error) {
 
 ScheduleRunner::ScheduleRunner(
     const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
-    std::string_view table, const std::shared_ptr<control::TablePoll>& poll, Callbacks callbacks)
+    std::string_view table, const std::shared_ptr<control::TablePoll>& poll, Declarations declared,
+    Callbacks callbacks)
     : clock_(clock),
+      declared_(std::move(declared)),
       callbacks_(std::move(callbacks)),
       store_(database, table, runner_limits(database)),
       upcoming_(poll),
@@ -169,10 +179,12 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
             .try_emplace(&table, store_.database(), table, callbacks_.effects, store_.limits())
             .first->second;
     };
-    const auto advanced = run_if_due(store_, jobs_of, due.name, clock_);
+    const auto advanced = run_if_due(store_, jobs_of, due.name, clock_, declared_);
     blocked_tries_.erase(due.name);
     if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
+    if (advanced.is_foreign && !planner_.wait_for_others(due, Time::clock::now()))
+        take_over_or_retire(due);
     return true;
 } catch (const Error& error) {
     const bool stays_blocked =
@@ -183,6 +195,19 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     else
         record_failure(due, error);
     return !is_outage(error);
+}
+
+// The release that has renamed a schedule may have been withdrawn. Retiring only informs operators:
+// the run stays due for a process that declares the schedule.
+void ScheduleRunner::take_over_or_retire(const UpcomingRun& due) {
+    for (const auto& stored : store_.find(due.name).found) {
+        if (const auto renamed = follow_rename(store_, declared_, stored.info))
+            callbacks_.warn(*renamed);
+        else if (stored.info.error.empty() && !stored.info.retired && store_.retire(due))
+            warn_once(fmt::format(
+                "schedule \"{}\" is retired, because no running process declares it",
+                printable(due.name)));
+    }
 }
 
 void ScheduleRunner::record_failure(const UpcomingRun& due, const Error& error) {

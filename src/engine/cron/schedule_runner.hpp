@@ -1,8 +1,7 @@
 // Enqueues the jobs of one table's schedules when they are due.
 #pragma once
 
-#include "engine/cron/schedule_store.hpp"
-#include "engine/cron/scheduled_jobs.hpp"
+#include "engine/cron/schedule_changes.hpp"
 #include "foundation/runtime/service.hpp"
 
 #include <rowq/clock.hpp>
@@ -41,12 +40,16 @@ public:
     void postpone(const UpcomingRun& run, Time now);
     // The attempt failed. The delay doubles from 2 s to 30 s.
     void back_off(const UpcomingRun& run, Time now);
+    // Only other processes declare the schedule. The first call gives them 5 s to take the run, and
+    // returns true. A further call means that they have not, and puts the schedule aside.
+    [[nodiscard]] bool wait_for_others(const UpcomingRun& run, Time now);
 
 private:
     struct Waiting {
         std::int64_t revision = 0;
         int failures = 0;
         Time until = {};
+        bool has_waited_for_others = false;
     };
 
     [[nodiscard]] Waiting& entry_for(const UpcomingRun& run);
@@ -77,7 +80,7 @@ public:
     ScheduleRunner(
         const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
         std::string_view table, const std::shared_ptr<control::TablePoll>& poll,
-        Callbacks callbacks);
+        Declarations declared, Callbacks callbacks);
 
     // Stopping it lets the current transaction finish, but starts no other.
     [[nodiscard]] runtime::Service& service() noexcept { return service_; }
@@ -90,10 +93,12 @@ private:
     [[nodiscard]] bool needs_review() const;
     [[nodiscard]] std::vector<UpcomingRun> review();    // returns the schedules to attempt
     [[nodiscard]] bool attempt(const UpcomingRun& due); // false if the database is unreachable
+    void take_over_or_retire(const UpcomingRun& due);
     void record_failure(const UpcomingRun& due, const Error& error);
     void warn_once(const std::string& text);
 
     const Clock& clock_;
+    const Declarations declared_;
     const Callbacks callbacks_;
     ScheduleStore store_;
     control::PolledRead upcoming_;

@@ -60,8 +60,10 @@ StoredSchedule to_stored_schedule(std::span<const Value> row) {
              .last_skipped = from_epoch_ms(row[7]),
              .error = text(8)},
         .revision = as_integer(row[1]).value_or(0)};
+    stored.info.retired = stored.info.error == sql::retired_mark;
+    if (stored.info.retired) stored.info.error.clear();
     try {
-        stored.info.schedule = decode_definition(text(3));
+        stored.info.schedule = decode_definition(text(3), &stored.info.declared);
     } catch (const Error& error) {
         stored.is_readable = false;
         stored.info.error = error.text();
@@ -140,9 +142,9 @@ ScheduleStats ScheduleStore::stats() {
         .overdue = std::chrono::milliseconds(std::max<std::int64_t>(at(3), 0))};
 }
 
-bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
+bool ScheduleStore::insert(const Schedule& schedule, bool is_declared, Timestamp next) try {
     write(db::make_call(
-        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule),
+        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule, is_declared),
                       copy_bytes(schedule.payload)}));
     return true;
 } catch (const Error& error) {
@@ -151,13 +153,14 @@ bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
 }
 
 bool ScheduleStore::redefine(
-    const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next,
-    const std::string& progress) {
+    const StoredSchedule& stored, const Schedule& schedule, bool is_declared,
+    std::optional<Timestamp> next, const std::string& progress) {
     return write(
         db::make_call(
-            sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
-                            encode_definition(schedule), copy_bytes(schedule.payload)}),
-        save_progress(stored, progress));
+            sql_.redefine,
+            {schedule.name, stored.revision, to_epoch_ms(next),
+             encode_definition(schedule, is_declared), copy_bytes(schedule.payload)}),
+        {save_progress(stored.info.schedule.name, progress)});
 }
 
 bool ScheduleStore::set_next(
@@ -165,13 +168,30 @@ bool ScheduleStore::set_next(
     return write(
         db::make_call(
             sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}),
-        save_progress(stored, progress));
+        {save_progress(stored.info.schedule.name, progress)});
+}
+
+bool ScheduleStore::rename(
+    const StoredSchedule& stored, const std::string& name, const std::string& progress) try {
+    const auto& former = stored.info.schedule.name;
+    return write(
+        db::make_call(
+            sql_.rename, {former, stored.revision, to_epoch_ms(stored.info.next_run), name}),
+        {db::make_call(sql_.remove_progress, {progress_key(former)}),
+         save_progress(name, progress)});
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::duplicate) throw;
+    return false;
+}
+
+bool ScheduleStore::retire(const UpcomingRun& run) {
+    return write(db::make_call(sql_.retire, {run.name, run.revision}));
 }
 
 bool ScheduleStore::remove(const std::string& name) {
     return write(
         db::make_call(sql_.remove, {name}),
-        db::make_call(sql_.remove_progress, {progress_key(name)}));
+        {db::make_call(sql_.remove_progress, {progress_key(name)})});
 }
 
 void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
@@ -215,16 +235,15 @@ bool ScheduleStore::advance_in(
             sql_.advance,
             {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
              state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
-        if (!progress.empty()) last.push_back(save_progress(stored, progress));
+        if (!progress.empty()) last.push_back(save_progress(name, progress));
     }
     last.push_back(db::make_call(sql_.restore_idle_time));
     static_cast<void>(transaction.finish(needed_calls(std::move(last))));
     return is_locked;
 }
 
-db::Call ScheduleStore::save_progress(
-    const StoredSchedule& stored, const std::string& progress) const {
-    return db::make_call(sql_.save_progress, {progress_key(stored.info.schedule.name), progress});
+db::Call ScheduleStore::save_progress(const std::string& name, const std::string& progress) const {
+    return db::make_call(sql_.save_progress, {progress_key(name), progress});
 }
 
 // The progress is read after the row. If it is newer than the row, no change will apply.
@@ -252,11 +271,11 @@ bool ScheduleStore::write(const db::Call& call) {
     });
 }
 
-bool ScheduleStore::write(const db::Call& call, const db::Call& then) {
+bool ScheduleStore::write(const db::Call& call, const std::vector<db::Call>& then) {
     bool changed = false;
     const auto work = [&](db::Transaction& transaction) {
         changed = transaction.run({&call, 1}).front().affected > 0;
-        return changed ? transaction.finish({&then, 1}) : db::Results{};
+        return changed ? transaction.finish(then) : db::Results{};
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
     return changed;

@@ -63,12 +63,15 @@ public:
     [[nodiscard]] ScheduleStats stats();
 
     // These return false if another process came first. `progress` is stored with the change.
-    [[nodiscard]] bool insert(const Schedule& schedule, Timestamp next);
+    [[nodiscard]] bool insert(const Schedule& schedule, bool is_declared, Timestamp next);
     [[nodiscard]] bool redefine(
-        const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next,
-        const std::string& progress);
+        const StoredSchedule& stored, const Schedule& schedule, bool is_declared,
+        std::optional<Timestamp> next, const std::string& progress);
     [[nodiscard]] bool set_next(
         const StoredSchedule& stored, std::optional<Timestamp> next, const std::string& progress);
+    [[nodiscard]] bool rename(
+        const StoredSchedule& stored, const std::string& name, const std::string& progress);
+    [[nodiscard]] bool retire(const UpcomingRun& run);
     bool remove(const std::string& name);
     void record_error(const UpcomingRun& run, std::string_view error);
 
@@ -84,9 +87,9 @@ private:
     [[nodiscard]] db::Result read(const db::Call& call);
     bool write(const db::Call& call); // returns whether a row was changed
     // Like write(), and commits `then` with it if a row was changed.
-    bool write(const db::Call& call, const db::Call& then);
+    bool write(const db::Call& call, const std::vector<db::Call>& then);
     [[nodiscard]] db::Call save_progress(
-        const StoredSchedule& stored, const std::string& progress) const;
+        const std::string& name, const std::string& progress) const;
     [[nodiscard]] bool advance_in(
         db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue,
         const std::string& progress) const;

@@ -190,7 +190,9 @@ bool ScheduledJobs::last_is_unfinished(
     if (table_.is_header_column(schedule_header) || table_.is_header_column(scheduled_at_header))
         return true; // the headers column lacks them
     const auto run = ScheduledRun::from_headers(as_text(row.at(0, 1)).value_or(""));
-    return run && run->schedule == schedule.name;
+    // An edit may have renamed the schedule.
+    return run &&
+           (run->schedule == schedule.name || (!former.empty() && run->time == info.last_run));
 }
 
 Inserts::Settings ScheduledJobs::settings_for(const Schedule& schedule, Timestamp run) const {

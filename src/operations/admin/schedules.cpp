@@ -47,7 +47,7 @@ auto with_schedule(const detail::admin::Source& source, const std::string& name,
 
 ScheduleChange Admin::add_schedule(const Schedule& schedule) const {
     return with_schedule(*source_, schedule.name, [&](OpenSchedules& open) {
-        return detail::cron::declare(open.store, open.jobs(), schedule);
+        return detail::cron::save(open.store, open.jobs(), schedule, false);
     });
 }
 
@@ -113,7 +113,7 @@ void detail::admin::explain_blocked_schedules(const Source& source, Explanation&
     const auto reading = open.store.find_by_last_job(rowq::to_string(*explanation.job->id));
     for (const auto& stored : reading.found) {
         const auto& info = stored.info;
-        if (info.schedule.overlap != Overlap::skip || info.paused()) continue;
+        if (info.schedule.overlap != Overlap::skip || info.paused() || info.retired) continue;
         const auto [now, found] = open.store.find_to_change(info.schedule.name);
         if (found.empty() || !cron::blocks_next_run(open.jobs(), found.front(), now, now)) continue;
         explanation.reasons.push_back(

@@ -19,11 +19,12 @@ export async function load({ get, query }) {
     }
 }
 
-function status({ paused, error, next_run: nextRun }) {
+function status({ paused, retired, declared, error, next_run: nextRun }) {
     if (paused) return badge('paused', 'warning');
+    if (retired) return [badge('retired', 'warning'), h('div.note', 'no running process declares it')];
     if (error) return badge('failing', 'bad');
     if (secondsSince(nextRun) > overdueSeconds) return badge('overdue', 'warning');
-    return badge('active', 'good');
+    return [badge('active', 'good'), declared && h('div.note', 'while a process declares it')];
 }
 
 function timing({ cron, time_zone: zone, every_seconds: every }) {
@@ -53,7 +54,10 @@ const scheduleTable = (schedules, info) =>
             cell: ({ kind }) => (kind ? kindLink(kind) : none()),
         },
         { title: 'Status', cell: status },
-        { title: 'Next run', cell: ({ next_run: next }) => (next ? time(next) : none()) },
+        {
+            title: 'Next run',
+            cell: ({ next_run: next, retired }) => (next && !retired ? time(next) : none()),
+        },
         { title: 'Last run', cell: lastRun },
         !info.read_only && {
             title: 'Actions',

@@ -280,6 +280,8 @@ void check_pauses(Examination& exam) {
     }
 }
 
+constexpr std::size_t max_schedules = 1'000;
+
 // A schedule stays due while it fails, so the failing ones are among those with the earliest runs.
 void check_schedules(Examination& exam) {
     auto& database = exam.database();
@@ -289,9 +291,22 @@ void check_schedules(Examination& exam) {
     if (access == control::TableAccess::denied)
         return exam.skip("the database user may not read the schedules", store.grants());
     if (access == control::TableAccess::missing) return;
-    for (const auto& run : store.upcoming(sql::threshold::findings)) {
+    std::size_t examined = 0;
+    for (const auto& run : store.upcoming(max_schedules)) {
         const auto found = store.find(run.name).found;
         if (found.empty()) continue;
+        if (found.front().info.retired) {
+            exam.add_example(
+                {"schedule_retired",
+                 Severity::info,
+                 "a schedule has stopped, because no running process declares it",
+                 {{"schedule", run.name}},
+                 fmt::format(
+                     "start the program that declares it or, if it is gone for good, run: rowq schedule delete{} {}",
+                     table_option(exam), shell_operand(run.name))});
+            continue;
+        }
+        if (++examined > sql::threshold::findings) break;
         const auto& error = found.front().info.error;
         if (!error.empty())
             exam.add(
@@ -306,12 +321,13 @@ void check_schedules(Examination& exam) {
                  Severity::warning,
                  "a schedule is due, but no process enqueues its job",
                  {{"schedule", run.name}, {"due for", age_text(-run.due_in)}},
-                 "start a worker for this table, as with: rowq work --exec COMMAND"});
+                 found.front().info.declared
+                     ? "start a worker whose code or configuration declares the schedule"
+                     : "start a worker for this table, as with: rowq work --exec COMMAND"});
     }
 }
 
 void check_scheduled_jobs(Examination& exam) {
-    constexpr std::size_t max_schedules = 1'000;
     cron::ScheduleStore store(exam.database(), exam.described().table.name(), {});
     if (store.locate() != control::TableAccess::readable) return; // check_schedules() says why
     const auto schedules = store.page("", max_schedules).found;
@@ -321,7 +337,7 @@ void check_scheduled_jobs(Examination& exam) {
     const JobTables tables(exam.target());
     for (const auto& stored : schedules) {
         const auto& info = stored.info;
-        if (info.paused() || !info.last_job) continue;
+        if (info.paused() || info.retired || !info.last_job) continue;
         // The table may have given the id to another job since.
         const auto job = find_job_summary(tables, *info.last_job);
         if (job && (job->kind.empty() || job->kind == info.schedule.kind))

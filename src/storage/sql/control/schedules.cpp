@@ -53,8 +53,9 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         table, own));
     select_stats = db::Query(fmt::format(
         "SELECT count(*), count(next_ms), count(error),"
-        " {} - min(CASE WHEN next_ms < 0 THEN 0 ELSE next_ms END) FROM {}{}",
-        now, table, own));
+        " {} - min(CASE WHEN next_ms < 0 THEN 0 ELSE next_ms END) FROM {}{}"
+        " AND (error IS NULL OR error <> '{}')",
+        now, table, own, retired_mark));
 
     // The first revision is the time in microseconds, so that a schedule which is removed and added
     // again does not repeat an earlier one.
@@ -64,6 +65,9 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         table, control.job_table_key(), p(1), now, p(2), p(3), p(4)));
     redefine = change(", definition = " + p(4) + ", payload = " + p(5));
     set_next = change("");
+    rename = change(", name = " + p(4));
+    retire = db::Query(fmt::format(
+        "UPDATE {} SET error = '{}'{} AND error IS NULL", table, retired_mark, unchanged));
     record_error = db::Query("UPDATE " + table + " SET error = " + p(3) + unchanged);
     remove = db::Query("DELETE FROM " + table + named);
 

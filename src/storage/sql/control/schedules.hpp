@@ -14,6 +14,9 @@ namespace rowq::detail::sql {
 
 inline constexpr std::string_view schedules_table = "rowq_schedules";
 
+// The column `error` says why a due run has no job. This value stands for ScheduleInfo::retired.
+inline constexpr std::string_view retired_mark = "no running process declares it";
+
 // The server ends a session that keeps a schedule locked for this long without sending anything.
 inline constexpr std::chrono::seconds max_schedule_lock_idle{5};
 
@@ -36,6 +39,8 @@ struct ScheduleSql {
     db::Query insert;       // (name, next_ms, definition, payload)
     db::Query redefine;     // (name, revision, next_ms, definition, payload)
     db::Query set_next;     // (name, revision, next_ms)
+    db::Query rename;       // (name, revision, next_ms, the new name)
+    db::Query retire;       // (name, revision), unless it has an error
     db::Query record_error; // (name, revision, error)
     db::Query remove;       // (name)
 

@@ -42,6 +42,9 @@ nav:
       - Tutorial: docs/python/tutorial.md
       - docs/python/workers.md
       - docs/python/django.md
+      - docs/python/arguments.md
+      - docs/python/queues.md
+      - docs/python/extending.md
       - docs/python/celery.md
       - docs/python/reference.md
   - How-to guides:

@@ -108,3 +108,13 @@ def start(url, monkeypatch):
         process.wait()
     if started:
         print(Path("log").read_text()[-5_000:])
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    """Some tasks log invalid Unicode, which pytest-xdist cannot send to its main process."""
+    report = yield
+    report.sections = [
+        (name, text.encode(errors="replace").decode()) for name, text in report.sections
+    ]
+    return report

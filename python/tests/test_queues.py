@@ -1,0 +1,84 @@
+"""Queues and limits that Python declares, and actions on many jobs."""
+
+import collections
+import runpy
+import time
+from pathlib import Path
+
+import pytest
+
+import rowq
+from conftest import command, drain, eventually, on
+
+
+def test_priority_order_and_limits(url):
+    app, runs = runpy.run_path(Path(__file__).parents[1] / "examples/queues.py")["app"], []
+
+    @app.task(backoff=(0.1, 0.1))
+    def note(name):
+        assert name != "first" or rowq.current_job().attempt == 2
+        runs.append(name)
+
+    names = ["default", "reports", "payments"] * 20
+    app.push_many(note.using(queue=name).prepare(name) for name in names)
+    drain(app, workers=1)
+    assert runs[:20] == ["payments"] * 20
+    assert "100/" in command("rowq", "limit", "ls")
+    app.push_many(map(note.using(queue="payments", partition_key=1).prepare, ["first", "second"]))
+    drain(app)
+    assert runs[60:] == ["first", "second"]
+
+
+def test_weights(app):
+    app.queue("heavy", weight=3)
+    runs = []
+
+    @app.task
+    def note():
+        runs.append(rowq.current_job().queue)
+        time.sleep(0.002)
+
+    app.push_many(note.using(queue=name).prepare() for name in ["heavy", "default"] * 200)
+    drain(app, workers=1)
+    assert 125 < collections.Counter(runs[:200])["heavy"] < 175
+
+
+def test_retention(app):
+    app.queue("default", keep_dead=0.001, max_attempts=1)
+    job = app.task(lambda: 1 / 0, kind="fail").push()
+    drain(app)
+    with rowq.Worker(app):
+        eventually(lambda: job.show() is None)
+
+
+@on()
+def test_listing_cancelling_and_redriving(app):
+    fail = app.task(lambda name: 1 / 0, kind="fail", max_attempts=1)
+    ada, bob = fail.push("ada"), fail.push("bob")
+    drain(app)
+    app.push_many([app.external("other").using(delay=600).prepare()] * 1_001)
+    assert len(app.jobs.list(limit=2_000, state="scheduled")) == 1_001
+    [found] = app.jobs.list(kind=fail, search='"bob"')
+    assert (found.id, found.state, found.arguments) == (bob.id, "dead", {"name": "bob"})
+    assert app.jobs.delete(ids=[]) == 0
+    assert app.jobs.redrive(kind=fail, dry_run=True) == 2
+    assert (ada.redrive(), ada.redrive(), app.jobs.redrive(kind=fail)) == (True, False, 1)
+    assert app.jobs.retry_now(state="scheduled") == 1_001
+    assert app.jobs.cancel(ids=[ada]) == app.jobs.delete(state="cancelled") == 1
+
+
+@pytest.mark.parametrize(
+    "mistake",
+    [
+        lambda app: app.jobs.delete(),
+        lambda app: app.jobs.cancel(queue="default", kind=None),
+        lambda app: app.jobs.list(state="failed"),
+        lambda app: app.queue("q", order="fifo"),
+        lambda app: app.queue("q", weight=0),
+        lambda app: app.limit("q"),
+        lambda app: app.limit("q", rate="fast"),
+    ],
+)
+def test_mistakes(app, mistake):
+    with pytest.raises(rowq.ConfigError):
+        mistake(app)

@@ -7,6 +7,23 @@
 
 namespace rowq::python {
 
+namespace {
+
+// The registration comes last, so without it another process may be halfway through. A user who may
+// only push can neither tell nor help, and takes the table as it is.
+bool can_finish_setup(Broker& broker, const AnyTable& table) try {
+    if (!table.has(Role::unique_key) || !table.has(Role::partition_key) ||
+        find_registration(broker, table.name()))
+        return false;
+    migrate(broker, {.table = std::string(table.name())}); // MySQL has hidden the registration if this is denied
+    return true;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
+    return false;
+}
+
+} // namespace
+
 void LogBuffer::on(const Event& event) noexcept {
     if (log_level_of(event) == LogLevel::debug) return;
     const auto line = log_line_of(event);
@@ -51,10 +68,7 @@ bool Engine::open(bool may_create) {
         const auto setup =
             has_server() ? std::make_shared<Broker>(url_, broker_options()) : broker_;
         auto found = open_standard_table(*setup, shape_.name);
-        // The registration comes last, so without it another process may be halfway through.
-        if (may_create && (!found || (AnyTable(*found).has(Role::unique_key) &&
-                                      AnyTable(*found).has(Role::partition_key) &&
-                                      !find_registration(*setup, shape_.name))))
+        if (may_create && (!found || can_finish_setup(*setup, *found)))
             found = create_standard_table(*setup, shape_);
         if (!found) return false;
         table_ = *found;

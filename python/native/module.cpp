@@ -1,5 +1,6 @@
 // rowq._native: converts between Python and C++. python/rowq/_native.pyi describes it.
 #include "call.hpp"
+#include "thread_interrupts.hpp"
 
 #include <rowq/database.hpp>
 #include <rowq/json.hpp>
@@ -258,7 +259,7 @@ WorkerSettings read_settings(
     const nb::list& schedules) {
     WorkerSettings to{plan};
     const Fields read(options);
-    read("drain", to.drain)("stuck_after", to.stuck_after);
+    read("drain", to.drain)("stuck_after", to.stuck_after)("uses_main_thread", to.uses_main_thread);
     read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks);
     read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
     for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
@@ -631,6 +632,8 @@ void define_engine(nb::module_& module) {
 }
 
 void define_worker(nb::module_& module) {
+    module.def("withdraw_exception", &interrupts::withdraw_exception);
+    module.def("make_sleep_wakeable", &interrupts::make_sleep_wakeable);
     nb::enum_<Worker::Mode>(module, "Mode")
         .value("EMBEDDED", Worker::Mode::embedded)
         .value("STANDALONE", Worker::Mode::standalone)
@@ -651,6 +654,7 @@ void define_worker(nb::module_& module) {
         }, Waits())
         .def("watch", &Worker::watch, Waits())
         .def("status", &Worker::status, Waits())
+        .def("note_python_runs", &Worker::note_python_runs, nb::arg(), nb::arg().none())
         .def("request_stop", &Worker::request_stop)
         .def("abandon_after_exit", &abandon_after_exit)
         .def_prop_ro("grace_is_over", &Worker::grace_is_over)
@@ -707,14 +711,10 @@ void define_job(nb::module_& module) {
             return self.partition_key ? to_str(*self.partition_key) : nb::none();
         })
         .def_prop_ro("interruption", &interruption_of)
-        .def("move_to_this_thread", [](Job& self) {
-            self.worker->with_delivery(self, [&](Delivery&) { self.worker->assign_to_this_thread(self); });
-        })
-        .def("set_blame", [](Job& self, Text error) {
-            self.worker->with_delivery(self, [&](Delivery&) {
-                self.blame = error;
-                self.blame_is_final = true;
-            });
+        .def_prop_ro("was_interrupted", [](Job& self) { return self.was_interrupted.load(); })
+        .def("note_interrupted", [](Job& self) { self.was_interrupted = true; })
+        .def("raise_in_thread", [](Job& self, interrupts::ThreadId thread, nb::handle frame, nb::handle type) {
+            return !self.was_interrupted && (self.was_interrupted = interrupts::raise_in_thread(thread, frame, type));
         })
         .def("set_progress", [](Job& self, double fraction, Text message) {
             self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });

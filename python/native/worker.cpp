@@ -4,13 +4,11 @@
 
 #include <nlohmann/json.hpp>
 #include <poll.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sysexits.h>
 
 #include <csignal>
 #include <fstream>
-#include <sstream>
 #include <thread>
 
 namespace rowq::python {
@@ -20,29 +18,13 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto settlement_time = 5s; // for the last outcomes to commit
-constexpr auto cleanup_time = 500ms; // after the grace period, for coroutines that are cancelled
-
-std::size_t in_bytes(std::int64_t pages) {
-    return static_cast<std::size_t>(std::max<std::int64_t>(pages, 0) * sysconf(_SC_PAGESIZE));
-}
+constexpr auto cleanup_time = 1s;    // after the grace period, for the tasks that are interrupted
+constexpr Milliseconds max_gil_wait = 2s; // beyond that, a task is taken to hold the GIL
 
 std::size_t resident_bytes() {
     std::int64_t total = 0, resident = 0;
     std::ifstream("/proc/self/statm") >> total >> resident;
-    return in_bytes(resident);
-}
-
-// Fields of a thread's `stat` file, as proc(5) numbers them.
-enum class Counter : std::uint8_t { page_faults = 10, user_ticks = 14 };
-
-std::int64_t read_counter(pid_t thread, Counter counter) {
-    std::string text;
-    std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), text);
-    std::istringstream fields(text.substr(text.rfind(')') + 1));
-    for (int i = 3; i < static_cast<int>(counter); ++i) fields >> text;
-    std::int64_t value = 0;
-    fields >> value;
-    return value;
+    return static_cast<std::size_t>(resident * sysconf(_SC_PAGESIZE));
 }
 
 } // namespace
@@ -184,16 +166,9 @@ std::shared_ptr<Worker::Job> Worker::take(bool waits) {
     }
     auto job = std::move(untaken_.front());
     untaken_.pop_front();
-    assign_to_this_thread(*job);
-    job->taker = job->thread;
+    job->taker = gettid();
     if (!untaken_.empty() || (!is_polling_ && free_slots() > 0)) changed_.notify_one();
     return job;
-}
-
-void Worker::assign_to_this_thread(Job& job) const noexcept {
-    job.thread = gettid();
-    if (rusage used{}; settings_.max_memory > 0 && getrusage(RUSAGE_THREAD, &used) == 0)
-        job.page_faults = used.ru_minflt;
 }
 
 bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) {
@@ -246,18 +221,55 @@ void Worker::read_signals(int& control) {
 void Worker::check_timeouts() {
     const auto now = Steady::now();
     for (const auto& job : running_) {
-        if (job->blame_is_final) continue;
         if (!job->timed_out_at && job->delivery.timed_out()) job->timed_out_at = now;
         if (!job->timed_out_at || now < *job->timed_out_at + settings_.stuck_after) continue;
-        // If the first holds the GIL, the others are late through no fault of their own.
-        if (stopping_ && !reason_.empty() && !python_is_blocked_) continue;
-        job->blame = "the task did not stop, so its process was ended";
-        end("job " + to_string(job->id) + " has ignored its timeout", settings_.plan.grace);
+        job->is_stuck = true;
+        end("job " + to_string(job->id) + " has ignored its timeout", {});
     }
 }
 
-// What finished jobs have leaked is no reason to interrupt the running ones. Further growth is, and
-// the job whose thread has touched the most new pages is taken for its cause.
+void Worker::signal_main_thread() const {
+    if (!settings_.uses_main_thread || running_.empty()) return;
+    const auto& job = *running_.front();
+    if (!job.was_interrupted && (job.timed_out_at || job.delivery.cancelled() || grace_is_over()))
+        tgkill(process_, process_, SIGURG);
+}
+
+void Worker::note_python_runs(const std::vector<Job*>& on_blocked_loop, const Job* blocker) {
+    const auto lock = locked();
+    python_ran_at_ = Steady::now();
+    if (on_blocked_loop.empty()) loop_ran_at_ = python_ran_at_;
+    for (const auto& job : running_) {
+        job->needs_blocked_loop = false;
+        job->blocks_loop = job.get() == blocker;
+    }
+    for (auto* job : on_blocked_loop) job->needs_blocked_loop = true;
+}
+
+bool Worker::has_stuck_job() const { return std::ranges::any_of(running_, &Job::is_stuck); }
+
+// Whether to end the process under its running jobs. The GIL and the loop get the grace period.
+bool Worker::gives_up() const {
+    const auto now = Steady::now();
+    if (!fault_.empty() || now - cleanup_time >= deadline_.load()) return true;
+    if (!has_stuck_job()) return false;
+    const auto long_ago = now - std::max(settings_.plan.grace, max_gil_wait);
+    return python_ran_at_ < long_ago || std::ranges::all_of(running_, [&](const auto& job) {
+               return job->is_stuck || (job->needs_blocked_loop && loop_ran_at_ < long_ago);
+           });
+}
+
+// Returns the error of a job whose process ends, or nothing if the job is not at fault.
+std::string Worker::failure_of(const Job& job) const {
+    if (!fault_.empty()) return "the task was ended, because " + fault_;
+    if (job.blocks_loop && has_stuck_job())
+        return "the task has blocked the event loop, so its process was ended";
+    const bool was_held_up =
+        job.needs_blocked_loop && std::ranges::any_of(running_, &Job::blocks_loop);
+    return job.is_stuck && !was_held_up ? "the task did not stop, so its process was ended" : "";
+}
+
+// What finished jobs have leaked is no reason to interrupt the running ones. Further growth is.
 void Worker::check_memory() {
     const auto limit = settings_.max_memory, used = limit > 0 ? resident_bytes() : 0;
     if (used <= limit || received_ == 0 || grace_is_over()) return;
@@ -265,18 +277,13 @@ void Worker::check_memory() {
                       " MiB of memory, and its limit is " + std::to_string(limit >> 20U) + " MiB";
     end(text, {});
     if (first_excess_ == 0) first_excess_ = used;
-    if (used < first_excess_ + limit / 2 || running_.empty()) return;
-    const auto growth = [](const auto& job) {
-        return read_counter(job->thread, Counter::page_faults) - job->page_faults;
-    };
-    std::ranges::max(running_, {}, growth)->blame = "the task was ended, because " + text;
-    end(text, 0ms);
+    if (used >= first_excess_ + limit / 2) fault_ = text;
 }
 
 std::string Worker::status() {
     auto lock = locked();
     const auto [ending, reason] = std::pair(ending_, reason_);
-    const auto running = std::ranges::count(running_, std::string(), &Job::blame);
+    const auto running = std::ranges::count(running_, false, &Job::is_stuck);
     lock.unlock();
     auto health = broker_->health();
     if (ending) health.problems = {"the worker is stopping"};
@@ -309,16 +316,15 @@ void Worker::watch(Mode mode, int control) {
         if (mode != Mode::embedded) {
             check_timeouts();
             check_memory();
+            signal_main_thread();
         }
         const bool has_changed = std::exchange(ending, ending_) != ending_;
         is_idle = running_.empty();
         if (!is_polling_ && free_slots() > 0) changed_.notify_one(); // the hooks have caught up
-        const bool gives_up =
-            Steady::now() - cleanup_time >= deadline_.load() ||
-            std::ranges::none_of(running_, [](const auto& job) { return job->blame.empty(); });
+        const bool must_exit = gives_up();
         lock.unlock();
         if (mode == Mode::supervised) report(control, has_changed);
-        if (mode != Mode::embedded && !is_idle && gives_up) exit_process(mode);
+        if (mode != Mode::embedded && !is_idle && must_exit) exit_process(mode);
     }
     abandon(true);
 }
@@ -332,28 +338,17 @@ void Worker::block_python() {
 // GIL, then one task is stuck with it, which stops the others as well.
 void Worker::stop_tasks() {
     auto lock = locked();
-    std::map<pid_t, std::int64_t> ticks;
-    for (const auto& job : running_)
-        ticks[job->thread] = read_counter(job->thread, Counter::user_ticks);
     engine_->log->add(
         {LogLevel::warning, "the process ends, and interrupts " + std::to_string(running_.size()) +
-                                " running job(s)"});
+                                " running job(s)" + (fault_.empty() ? "" : ", because " + fault_)});
     lock.unlock();
     exiting_ = true;
-    for (const auto limit = Steady::now() + 2s; !python_is_blocked_ && Steady::now() < limit;)
+    for (const auto limit = Steady::now() + max_gil_wait;
+         !python_is_blocked_ && Steady::now() < limit;)
         std::this_thread::sleep_for(5ms);
     lock.lock();
-    check_timeouts();
-    const auto is_blamed = [](const auto& job) { return !job->blame.empty(); };
-    if (python_is_blocked_ || std::ranges::none_of(running_, is_blamed)) return;
-    // The first job to time out may only be waiting for the GIL, unlike one that keeps computing.
-    for (auto& [thread, count] : ticks) count = read_counter(thread, Counter::user_ticks) - count;
-    const auto busiest = std::ranges::max(running_, {}, [&](const auto& job) {
-        return std::pair(ticks[job->thread], is_blamed(job));
-    });
-    if (is_blamed(busiest) || ticks[busiest->thread] < sysconf(_SC_CLK_TCK) / 20) return;
-    for (const auto& job : running_) job->blame.clear();
-    busiest->blame = "the task did not release the GIL, so its process was ended";
+    if (!python_is_blocked_ && has_stuck_job() && !grace_is_over() && fault_.empty())
+        fault_ = "a task did not release the GIL";
 }
 
 void Worker::exit_process(Mode mode) {
@@ -363,8 +358,16 @@ void Worker::exit_process(Mode mode) {
         kill(-process_, SIGKILL); // the tasks' children
     auto lock = locked();
     const int exit_status = reason_.empty() ? EX_OK : EX_TEMPFAIL;
+    // After a crash under row locks, nothing would count the attempts.
+    const bool crashes = !fault_.empty() && running_.size() > 1 &&
+                         engine_->table().claim() != ClaimStrategy::row_lock;
     lock.unlock();
-    abandon();
+    if (crashes) {
+        std::this_thread::sleep_for(cleanup_time); // for the outcomes of earlier jobs to commit
+        hand_over_notices();
+    } else {
+        abandon();
+    }
     if (leads_group) kill(-process_, SIGKILL); // an orphan could not leave its group
     _exit(exit_status);
 }
@@ -373,13 +376,14 @@ void Worker::abandon(bool python_can_run) {
     auto lock = locked();
     end("", 0ms);
     untaken_.clear();
-    for (const auto& job : std::exchange(running_, {})) {
+    for (const auto& job : running_) {
         job->steps.clear(); // their tasks will not go on, and the settlement would wait for them
-        if (job->blame.empty())
+        if (const auto failure = failure_of(*job); failure.empty())
             release_job(job->delivery);
         else
-            job->delivery.fail(JobFailure(job->blame));
+            job->delivery.fail(JobFailure(failure));
     }
+    running_.clear();
     lock.unlock();
     if (backlog_reader_) backlog_reader_->abort_database_calls();
     engine_->leave_pool_of(*broker_);

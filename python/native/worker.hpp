@@ -1,5 +1,10 @@
 // Hands jobs to Python's threads, and decides when their process has to end. Knows nothing of
 // Python, so all this goes on while a task holds the GIL.
+//
+// A task that ignores its timeout and the exception after it is *stuck*. Its process takes no more
+// jobs, and ends once the others have finished. It ends sooner only if they cannot finish, or if its
+// memory runs away. If any of several jobs may be the cause of that, it leaves them as a crash
+// would, and the engine finds the right one by running them alone.
 #pragma once
 
 #include "engine.hpp"
@@ -28,6 +33,7 @@ struct WorkerSettings {
     std::vector<Schedule> schedules = {};
     Milliseconds stuck_after = {};
     bool drain = false;
+    bool uses_main_thread = false; // which then gets SIGURG while its task has to be interrupted
     std::size_t max_jobs = 0, max_memory = 0; // 0: no limit
     bool exports_metrics = false, exports_backlog = false;
 };
@@ -64,12 +70,11 @@ public:
         const bool keeps_result;
         Delivery delivery;
         std::list<std::shared_ptr<Job>>::iterator place = {};
-        pid_t taker = 0, thread = 0;  // the threads that have taken it, and that run it
-        std::int64_t page_faults = 0; // of `thread` at the start, if memory is limited
+        pid_t taker = 0; // the thread that has taken it
         std::optional<Steady::time_point> timed_out_at = {};
-        std::string blame = {}; // why the process ends because of this job
-        bool has_acked = false;
-        bool blame_is_final = false;
+        bool is_stuck = false, has_acked = false;
+        bool needs_blocked_loop = false, blocks_loop = false; // see note_python_runs()
+        std::atomic<bool> was_interrupted = false;            // its task has got the exception
         std::map<const void*, Step> steps = {}; // those whose functions run, by their Call
     };
 
@@ -83,8 +88,9 @@ public:
     // Calls `use` with the job's delivery, which it may settle. Returns false if that has happened.
     bool with_delivery(Job& job, const std::function<void(Delivery&)>& use);
 
-    // Call it from with_delivery(), on the thread that will run the job.
-    void assign_to_this_thread(Job& job) const noexcept;
+    // Call it regularly with the GIL. While the event loop is blocked, pass its jobs, and the one
+    // that blocks it if that is known.
+    void note_python_runs(const std::vector<Job*>& on_blocked_loop, const Job* blocker);
 
     // Waits until the worker has ended, or ends the process. Each byte from the socket `control`, if
     // there is one, is the number of a signal.
@@ -114,6 +120,10 @@ private:
     void read_signals(int& control);
     void check_timeouts();
     void check_memory();
+    void signal_main_thread() const;
+    [[nodiscard]] bool has_stuck_job() const;
+    [[nodiscard]] bool gives_up() const;
+    [[nodiscard]] std::string failure_of(const Job& job) const;
     void stop_tasks();
     void hand_over_notices();
     void report(int supervisor, bool at_once);
@@ -136,6 +146,8 @@ private:
     bool is_polling_ = false;
     bool ending_ = false; // no more jobs start
     std::string reason_;  // why the process must be replaced; empty for a stop or a drain
+    std::string fault_;   // why it must end at once; any of the running jobs may be the cause
+    Steady::time_point python_ran_at_ = Steady::now(), loop_ran_at_ = Steady::now();
 
     std::atomic<bool> stopping_ = false; // the grace period has begun
     std::atomic<Steady::time_point> deadline_ = Steady::time_point::max();

@@ -9,6 +9,7 @@ import sqlite3 as _sqlite3  # noqa: F401  (first, so that the extension shares i
 from . import _native
 from ._app import App
 from ._codec import Codec
+from ._commands import add_worker_arguments, run_worker_command
 from ._connector import Connector
 from ._delivery import Delivery, Winner, current_job
 from ._errors import (
@@ -26,6 +27,7 @@ from ._errors import (
     SchemaError,
     Snooze,
     Suspended,
+    TimedOut,
     WaitTimeoutError,
 )
 from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
@@ -75,11 +77,14 @@ __all__ = [
     "Steps",
     "Suspended",
     "Task",
+    "TimedOut",
     "WaitTimeoutError",
     "Winner",
     "Worker",
     "WorkerOptions",
+    "add_worker_arguments",
     "current_job",
+    "run_worker_command",
 ]
 
 for _name in __all__:  # tracebacks then name the public module

@@ -114,6 +114,8 @@ class App:
         self._run_middleware: list[RunMiddleware] = []
         self._coroutine_middleware: list[CoroutineMiddleware] = []
         self._hooks: list[DeclaredHook] = []
+        self._start_hooks: list[Callable[[], object]] = []
+        self._stop_hooks: list[Callable[[], object]] = []
 
     @overload
     def task(self, function: Callable[P, R], /, **options: Unpack[TaskOptions]) -> Task[P, R]: ...
@@ -325,11 +327,29 @@ class App:
         """Likewise after a job has died of an exception, a timeout or crashes, or has expired."""
         return self._add_hook("on_death", hook)
 
+    def on_worker_start(self, hook: Callable[[], R]) -> Callable[[], R]:
+        """Calls `hook` in each worker process before its first job. An exception fails the start.
+
+        An `async def` runs on the event loop of the tasks.
+        """
+        self._start_hooks.append(hook)
+        return hook
+
+    def on_worker_stop(self, hook: Callable[[], R]) -> Callable[[], R]:
+        """Likewise after its last job, unless it ends under a running task. Exceptions are logged.
+
+        The hooks run in reverse order, on another thread. A supervisor gives them 15 s.
+        """
+        self._stop_hooks.append(hook)
+        return hook
+
     def remove(self, extension: object) -> None:
         """Removes middleware or a hook, if the app has it. Call it while no worker runs."""
         self._hooks = [one for one in self._hooks if one.function != extension]
         chains: list[Any] = [
             self._publisher.middleware,
+            self._start_hooks,
+            self._stop_hooks,
             self._run_middleware,
             self._coroutine_middleware,
         ]

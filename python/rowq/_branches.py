@@ -20,7 +20,8 @@ from typing import Any, TypeVar
 
 from . import _native
 from ._busy_branches import has_busy_task, has_busy_thread
-from ._errors import ConfigError, Interrupted
+from ._errors import ConfigError, Interrupted, interruption_for
+from ._interrupts import cause_for_task
 from ._waiting import in_thread
 
 R = TypeVar("R")
@@ -64,8 +65,9 @@ class Branches:
                     "use await_for_any(), or put the race inside one step"
                 )
             yield call
-        except Interrupted:
-            raise Interrupted(self._job.interruption or "lost") from None
+        except Interrupted as error:
+            cause = cause_for_task(self._job) or "lost"
+            raise interruption_for(cause).with_traceback(error.__traceback__) from None
         except (Exception, asyncio.CancelledError) as error:
             self.note_failure(error)
             raise

@@ -4,27 +4,32 @@ import argparse
 import contextlib
 import dataclasses
 import importlib
-import json
-import logging
 import os
-import pkgutil
 import re
 import signal
-import socket
 import sys
-from collections.abc import Callable, Iterator
-from datetime import UTC, datetime
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NoReturn
 
 from . import _native
 from ._app import App
-from ._connector import MARIADB_PLUGINS, logger
+from ._connector import MARIADB_PLUGINS
 from ._errors import ConfigError, Error
+from ._log_formats import configure_default_log
 from ._native import OptionType
 from ._options import OPTIONS, Option
-from ._supervisor import STARTING, STOP_SIGNALS, Status, Supervisor, listening
-from ._worker import Worker, WorkerOptions, plan_for
+from ._relaunch import Launcher, inherited_options
+from ._reload import run_with_reload, stop_with_reloader
+from ._supervisor import Status, Supervisor
+from ._worker import WorkerOptions, plan_for
+from ._worker_process import WorkerProcess
+
+_FLAGS = [
+    *(one.name for one in dataclasses.fields(WorkerOptions)),
+    *(name for name, one in OPTIONS.items() if one.is_for_service),
+    *("processes", "max_jobs", "max_memory", "reload"),
+]
 
 
 def cli() -> NoReturn:
@@ -46,7 +51,7 @@ def worker() -> NoReturn:
     add_worker_arguments(parser)
     options = vars(parser.parse_args())
     sys.path.insert(0, os.getcwd())
-    sys.exit(run(f"{__name__}:load_app", options["app"], options))
+    sys.exit(run_worker_command(lambda: load_app(options["app"]), options))
 
 
 def _quantity(text: str, units: dict[str, float], example: str) -> float:
@@ -95,6 +100,8 @@ def _syntax(option: Option) -> dict[str, Any]:
 
 
 def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
+    """Adds the flags of `rowq-worker` to a command of your own; see `run_worker_command`."""
+
     def add(flag: str, parse: Any, value: str, text: str, **more: Any) -> None:
         parser.add_argument(flag, type=parse, metavar=value, help=text, **more)
 
@@ -117,6 +124,11 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="Exit when no job is due, running, scheduled or retrying",
     )
+    parser.add_argument(
+        "--reload",
+        action="store_true",
+        help="Restart when a .py or .toml file below this folder changes. For development",
+    )
     for name, option in OPTIONS.items():
         if option.is_for_service or hasattr(WorkerOptions, name):
             parser.add_argument("--" + name.replace("_", "-"), help=option.help, **_syntax(option))
@@ -138,119 +150,56 @@ def load_app(path: str) -> App:
     return app
 
 
-def run(loader: str, name: str, arguments: dict[str, Any]) -> int:
-    """Runs the app that the function `loader` returns for `name`, and returns the exit status."""
-    plan: dict[str, Any] = {
-        "loader": loader,
-        "name": name,
-        "options": {one.name: arguments[one.name] for one in dataclasses.fields(WorkerOptions)},
-        "process": {
-            "max_jobs": arguments["max_jobs"],
-            "max_memory": arguments["max_memory"],
-            **{name: arguments[name] for name, one in OPTIONS.items() if one.is_for_service},
-        },
-    }
-    with _exiting_on_errors():
-        app, settings = _load(plan)  # a supervisor also logs as the app has configured it
-        plan["process"]["exports_metrics"] = bool(settings.listen)
-        if arguments["processes"] == 0:
-            return _run_standalone(app, plan, settings.listen)
-        start = f"import sys; sys.path[:] = {list(map(str, sys.path))}; "
-        start += f"import {__name__}; {__name__}.run_supervised()"
-        command = [sys.executable, "-u", "-X", "faulthandler", "-c", start, json.dumps(plan)]
-        supervisor = Supervisor(
-            command, arguments["processes"], settings.workers, settings.grace / 1e6
-        )
-        with listening(settings.listen, supervisor.status):
-            return supervisor.run()
+def run_worker_command(
+    load: Callable[[], App], arguments: Mapping[str, Any], *, command: Sequence[str] | None = None
+) -> int:
+    """Does what `rowq-worker` does, for a command of your own, and returns the exit status.
 
+    - `load`: imports the tasks and returns their app.
+    - `arguments`: the parsed flags of `add_worker_arguments`, as from `vars(parser.parse_args())`.
+    - `command`: the arguments for `python` that start a worker process. They must lead to this call
+      again, which there exits instead of returning. Default: those of the running program.
 
-@contextlib.contextmanager
-def _exiting_on_errors() -> Iterator[None]:
+    Call it on the main thread. It handles SIGINT and SIGTERM, and prints rowq's errors.
+    """
+    inherited = inherited_options()
     try:
-        yield
+        status = _run(load, inherited or {name: arguments[name] for name in _FLAGS}, command)
     except Error as error:
         print(f"rowq-worker: {error}", file=sys.stderr)
-        sys.exit(2 if isinstance(error, ConfigError) else 1)
+        status = 2 if isinstance(error, ConfigError) else 1
+    if inherited:
+        sys.exit(status)
+    return status
 
 
-class _TextLog(logging.Formatter):
-    def formatMessage(self, record: logging.LogRecord) -> str:
-        # The messages of the logger `rowq` name their jobs themselves.
-        job = None if record.name == logger.name else getattr(record, "rowq_id", None)
-        source = record.name if job is None else f"{record.name} [job {job!r}]"
-        start = f"{self.formatTime(record)} [{record.process}] {record.levelname}"
-        return f"{start} {source}: {record.message}"
-
-
-class _JsonLog(logging.Formatter):
-    def format(self, record: logging.LogRecord) -> str:
-        time = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
-        line = {
-            "time": time.replace("+00:00", "Z"),
-            "level": record.levelname.lower(),
-            "message": super().format(record),
-        }
-        return json.dumps(line | getattr(record, "rowq", {}))
-
-
-def _load(plan: dict[str, Any]) -> tuple[App, _native.WorkerPlan]:
-    app: App = pkgutil.resolve_name(plan["loader"])(plan["name"])
-    settings = plan_for(app, plan["options"] | plan["process"])
-    if not logger.hasHandlers():
-        handler = logging.StreamHandler()
-        handler.setFormatter(_JsonLog() if settings.logs_json else _TextLog())
-        logging.basicConfig(level=logging.INFO, handlers=[handler])
-    return app, settings
-
-
-def _handle_stop_signals(handler: Callable[[], object]) -> None:
-    def restore() -> None:  # a task's forked child must be able to die, and must not stop us
-        signal.set_wakeup_fd(-1)
-        for number in STOP_SIGNALS:
-            signal.signal(number, signal.SIG_DFL)
-
-    os.register_at_fork(after_in_child=restore)
-    for number in STOP_SIGNALS:
-        signal.signal(number, lambda *_: handler())
-
-
-def _run_standalone(app: App, plan: dict[str, Any], address: str | None) -> int:
-    runner = Worker(app, WorkerOptions(**plan["options"]))
-
-    def status() -> Status:
-        return dict(json.loads(runner._native.status())) if runner._process else STARTING
-
-    # Python's C handler writes each signal to the socket, even while a task holds the GIL.
-    signals, control = socket.socketpair()
-    signals.setblocking(False)
-    signal.set_wakeup_fd(signals.fileno())
-    _handle_stop_signals(lambda: None)
-    with signals, control, listening(address, status):
-        try:
-            runner._start(
-                _native.Mode.STANDALONE,
-                control.fileno(),
-                plan["process"] | {"exports_backlog": True},
-            )
-            runner.wait()
-        finally:
-            signal.set_wakeup_fd(-1)
-    if reason := status()["reason"]:
-        logger.warning("the process ends, because %s", reason)
-    return os.EX_TEMPFAIL if reason else os.EX_OK
-
-
-def run_supervised() -> None:
-    plan, slot, control = json.loads(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
-    os.set_inheritable(control, False)
-    with _exiting_on_errors():
-        runner = Worker(_load(plan)[0], WorkerOptions(**plan["options"]))
-        signalled: list[bool] = []
-        _handle_stop_signals(lambda: signalled.append(True))  # systemd signals every process
-        runner._start(
-            _native.Mode.SUPERVISED, control, plan["process"] | {"exports_backlog": slot == 0}
+def _run(load: Callable[[], App], options: dict[str, Any], command: Sequence[str] | None) -> int:
+    launcher, slot = Launcher(command, options), options.get("slot")
+    if options["reload"] and slot is None:
+        if "channel" not in options:
+            return run_with_reload(launcher.start_reloaded)
+        stop_with_reloader(options["channel"])
+    app = load()  # a supervisor also logs as the app has configured it
+    plan = plan_for(app, options)
+    configure_default_log(plan.logs_json)
+    if slot is None and options["processes"] > 0:
+        supervisor = Supervisor(
+            launcher.start_supervised, options["processes"], plan.workers, plan.grace / 1e6
         )
-    while not runner.wait(0.1):
-        if signalled:
-            runner._native.request_stop()
+        with _listening(plan.listen, supervisor.status):
+            return supervisor.run()
+    process = WorkerProcess(app, options, plan)
+    if slot is not None:
+        return process.run_supervised(options["channel"])
+    with _listening(plan.listen, process.status):
+        return process.run_standalone()
+
+
+def _listening(
+    address: str | None, status: Callable[[], Status]
+) -> contextlib.AbstractContextManager[None]:
+    if address is None:
+        return contextlib.nullcontext()
+    from ._status_server import listening  # http.server would slow down `import rowq`
+
+    return listening(address, status)

@@ -12,7 +12,8 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from . import _native
 from ._branches import Branches, in_step
-from ._errors import ConfigError, Interrupted, JobFailedError, WaitTimeoutError
+from ._errors import ConfigError, JobFailedError, WaitTimeoutError, interruption_for
+from ._interrupts import cause_for_task, raise_if_due
 from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results, typed_result
 from ._pushes import NewJob, Push, connection_of, prepared
 from ._replay import describe_arguments
@@ -41,6 +42,7 @@ def current_job() -> Delivery:
 
 def note_pushes(jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
     """Middleware that remembers the jobs which a replay of the calling task would push again."""
+    raise_if_due()
     pushed = push(jobs)
     if (delivery := current.get(None)) and not in_step.get():
         pairs = zip(jobs, pushed, strict=False)
@@ -141,12 +143,12 @@ class Delivery:
     @property
     def stop_requested(self) -> bool:
         """True after a timeout, a cancellation or a lost claim, and while the worker stops."""
-        return bool(self._job.interruption)
+        return bool(cause_for_task(self._job))
 
     def raise_if_stop_requested(self) -> None:
         """Raises `Interrupted` if `stop_requested`. Only a timeout then uses an attempt."""
-        if cause := self._job.interruption:
-            raise Interrupted(cause)
+        if cause := cause_for_task(self._job):
+            raise interruption_for(cause)
 
     def set_progress(self, fraction: float, message: str = "") -> None:
         """Reports progress from 0 to 1 with the next heartbeat. Sends nothing itself."""

@@ -76,6 +76,14 @@ class Interrupted(BaseException):
     """Leaves a task that has to stop. If a step raises it, the job stops even if it is caught."""
 
 
+class TimedOut(Interrupted):
+    """Is raised once in a `def` that exceeds its timeout. A task that returns has succeeded."""
+
+
+def interruption_for(cause: str) -> Interrupted:
+    return TimedOut(cause) if cause == "timed_out" else Interrupted(cause)
+
+
 class Suspended(BaseException):
     """Leaves a task that has to wait. The job waits even if the task catches it."""
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 from ._connector import Client
 from ._errors import ConfigError, ConnectError, JobFailedError
 from ._history import History, RunRecord
+from ._interrupts import interruptibly
 from ._signature import TaskSignature
 from ._values import Duration, Id, checked_name, decode, encode, to_datetime
 from ._waiting import awaitable, in_thread, pauses
@@ -101,7 +102,7 @@ class Job(Generic[R]):
         """
         waits, status = pauses(timeout, f"job {self.id}"), self.status()
         while status.state == "pending":
-            time.sleep(next(waits))
+            interruptibly(time.sleep, next(waits))
             status = self._refreshed(status)
         return status.get()
 
@@ -249,7 +250,7 @@ class Group:
         """
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not self.status().complete:
-            time.sleep(next(waits))
+            interruptibly(time.sleep, next(waits))
         return read_results(self._client.engine().group_results(self.name))
 
     async def aresults(self, timeout: Duration | None = None) -> list[JobResult[Any]]:

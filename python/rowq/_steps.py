@@ -13,6 +13,7 @@ from ._annotations import result_type
 from ._branches import Branches, in_step
 from ._codec import Codec, ResultType
 from ._errors import ConfigError, DeadLetter, EncodeError, RetryAfter, Snooze
+from ._interrupts import interruptibly
 from ._replay import describe_call, describe_exception, rebuild_exception
 from ._values import Duration, checked_name, decode, microseconds
 
@@ -53,7 +54,7 @@ class Steps:
             while stored is None:
                 try:
                     with _inside_step():
-                        value = function(*args, **kwargs)
+                        value = interruptibly(function, *args, **kwargs)
                 except Exception as error:
                     if not self._is_retried(call, error):
                         raise

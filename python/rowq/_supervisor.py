@@ -1,4 +1,4 @@
-"""Keeps worker processes running, and serves their health and metrics.
+"""Keeps worker processes running, and collects their health and metrics.
 
 A process settles its own jobs before it ends, because only it holds their claims. Over a socket it
 sends its status as lines of JSON, and receives the numbers of signals.
@@ -15,14 +15,13 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from collections.abc import Callable
 from typing import Any, TypeAlias
 
 from ._connector import logger
-from ._errors import ConfigError
 
 Status: TypeAlias = dict[str, Any]
+Launch: TypeAlias = Callable[[int, int], subprocess.Popen[bytes]]  # takes a slot and a descriptor
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 STARTING: Status = {
@@ -35,6 +34,7 @@ STARTING: Status = {
 }
 _TICK = 0.05
 _EXIT_TIME = 15  # seconds in which a process must exit once its jobs have ended
+_MAX_READY_SILENCE = 5  # seconds, or ten missing reports, until it no longer counts as working
 _MAX_SILENCE = 60  # seconds without a status, which needs no GIL, until it counts as hung
 
 
@@ -68,20 +68,21 @@ class _LogThread(threading.Thread):
 
 
 class _Process:
-    def __init__(self, command: list[str], slot: int) -> None:
+    def __init__(self, launch: Launch, slot: int) -> None:
         self._channel, theirs = socket.socketpair()
         self._channel.setblocking(False)
         with theirs:
-            self._child = subprocess.Popen(
-                [*command, str(slot), str(theirs.fileno())],
-                pass_fds=[theirs.fileno()],
-                stdin=subprocess.DEVNULL,
-                process_group=0,
-            )
+            self._child = launch(slot, theirs.fileno())
         self.pid = self._child.pid
         self.status = STARTING
         self._received = b""
         self._silence = 0.0  # counted in ticks, because the supervisor may have been paused too
+
+    @property
+    def health(self) -> Status:
+        if self._silence <= _MAX_READY_SILENCE:
+            return self.status
+        return self.status | {"ready": False, "problems": ["a process does not respond"]}
 
     def send(self, number: int) -> None:
         with contextlib.suppress(OSError):
@@ -121,12 +122,12 @@ class _Slot:
         self.next_start = 0.0
         self.failed_starts = 0
         self.drained = False
-        self.health = STARTING  # a planned replacement does not change it
+        self.health = STARTING  # of the active process
 
 
 class Supervisor:
-    def __init__(self, command: list[str], processes: int, workers: int, grace: float) -> None:
-        self._command = command
+    def __init__(self, launch: Launch, processes: int, workers: int, grace: float) -> None:
+        self._launch = launch
         self._grace = grace
         self._workers = workers
         self._slots = [_Slot() for _ in range(processes)]
@@ -183,7 +184,7 @@ class Supervisor:
         busy = sum(process.status["running"] for process in slot.retiring)
         try:
             if time.monotonic() >= slot.next_start and (not busy or busy < self._workers):
-                slot.active = _Process(self._command, index)
+                slot.active = _Process(self._launch, index)
         except OSError as error:
             logger.error("cannot start a process: %s", error)
             self._start_failed(slot, 1)
@@ -191,8 +192,8 @@ class Supervisor:
     def _start_failed(self, slot: _Slot, code: int) -> None:
         slot.next_start = time.monotonic() + min(0.5 * 2 ** min(slot.failed_starts, 5), 10)
         slot.failed_starts += 1
-        if not self._has_run and code > 0:  # the options or the database are wrong
-            self._exit_status = code
+        if not self._has_run and code >= 0:  # the options, the database or the command are wrong
+            self._exit_status = code or 1
             self._stop(signal.SIGTERM)
 
     def _check(self, slot: _Slot) -> None:
@@ -204,12 +205,12 @@ class Supervisor:
             self._has_run, slot.failed_starts = True, 0
         if reason := process.status["reason"]:
             logger.warning("process %d is replaced, because %s", process.pid, reason)
-            slot.active = None
+            slot.active, slot.health = None, STARTING | {"metrics": slot.health["metrics"]}
             slot.retiring += [process] if code is None else []
         elif code is not None:
             self._exited(slot, process, code)
         elif process.status is not STARTING:
-            slot.health = process.status
+            slot.health = process.health
 
     def _exited(self, slot: _Slot, process: _Process, code: int) -> None:
         slot.active, slot.health = None, STARTING
@@ -236,54 +237,3 @@ def merge_metrics(texts: list[str]) -> str:
                 labels = ",".join(filter(None, [sample[2], f'process="{index}"']))
                 family[f"{sample[1]}{{{labels}}} {sample[3]}"] = None
     return "".join(f"{line}\n" for family in families.values() for line in family)
-
-
-def _response(path: str, status: Status) -> tuple[int, str, str]:
-    if path == "/metrics":
-        return 200, "text/plain; version=0.0.4; charset=utf-8", status["metrics"]
-    if path not in ("/healthz", "/readyz"):
-        return 404, "text/plain", "rowq-worker serves /metrics, /healthz and /readyz\n"
-    health = {name: status[name] for name in ("state", "live", "ready", "problems")}
-    passed = status["live" if path == "/healthz" else "ready"]
-    return 200 if passed else 503, "application/json", json.dumps(health) + "\n"
-
-
-@contextlib.contextmanager
-def listening(address: str | None, status: Callable[[], Status]) -> Iterator[None]:
-    if address is None:
-        yield
-        return
-    host, colon, port = address.rpartition(":")
-    if not (colon and port.isdecimal() and int(port) < 65_536):
-        raise ConfigError("--listen: expected HOST:PORT, such as 127.0.0.1:9464")
-
-    class Server(ThreadingHTTPServer):
-        address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
-
-    class Handler(BaseHTTPRequestHandler):
-        timeout = 10
-
-        def do_GET(self) -> None:
-            code, content_type, body = _response(self.path.partition("?")[0], status())
-            self.send_response(code)
-            self.send_header("Content-Type", content_type)
-            self.end_headers()
-            if self.command == "GET":
-                self.wfile.write(body.encode())
-
-        do_HEAD = do_GET
-
-        def log_message(self, format: str, *args: object) -> None:
-            pass
-
-    try:
-        server = Server((host.strip("[]"), int(port)), Handler)
-    except OSError as error:
-        raise ConfigError(f"cannot listen on {address}: {error.strerror}") from None
-    with server:
-        threading.Thread(target=server.serve_forever, args=[0.1], daemon=True).start()
-        logger.info("listening on http://%s:%d", host or "0.0.0.0", server.server_port)
-        try:
-            yield
-        finally:
-            server.shutdown()

@@ -8,10 +8,12 @@ see records before the filters that remove secrets. So this module wraps `Logger
 import contextlib
 import copy
 import logging
+import sys
 import threading
 import time
 
 from ._delivery import current
+from ._interrupts import raise_if_due
 
 _installed = threading.Lock()  # acquired once, and never released
 _formatter = logging.Formatter(
@@ -40,5 +42,7 @@ def capture_task_logs() -> None:
             # The application's handlers report a malformed record. A forked child has no job.
             with contextlib.suppress(Exception):
                 delivery.log(_formatter.format(copy.copy(record)))
+        if job:
+            raise_if_due(sys._getframe(1))
 
     logging.Logger.callHandlers = with_job  # type: ignore[method-assign]

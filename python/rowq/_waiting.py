@@ -4,6 +4,7 @@ import asyncio
 import contextvars
 import functools
 import os
+import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +22,12 @@ def _executor(process: int, may_block: bool) -> ThreadPoolExecutor:
     # A push in a transaction must not queue behind those that wait for that transaction's locks.
     # Nor must a step queue behind the waits of its job, which block until it has ended.
     return ThreadPoolExecutor(10_000 if may_block else 32, thread_name_prefix="rowq")
+
+
+def spawn(target: Callable[..., object], *args: object) -> threading.Thread:
+    thread = threading.Thread(target=target, args=args, name="rowq", daemon=True)
+    thread.start()
+    return thread
 
 
 def in_thread(call: Callable[[], R], may_block: bool = False) -> "asyncio.Future[R]":

@@ -29,6 +29,13 @@ def eventually(condition, limit=SOON):
     return value
 
 
+def is_gone(pid):
+    try:
+        return ") Z" in Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return True
+
+
 def mysql_arguments(url):
     parts = urlsplit(url)
     return {

@@ -3,7 +3,10 @@
 import os
 import random
 import re
+import contextlib
+import resource
 import signal
+import socket
 import subprocess
 from pathlib import Path
 
@@ -11,7 +14,7 @@ import httpx
 import psycopg
 import pytest
 
-from conftest import BIN, SOON, command, eventually, on
+from conftest import BIN, SOON, command, eventually, is_gone, on
 
 FAST = ("--poll-interval", "50ms")
 
@@ -36,13 +39,6 @@ def runs(prefix=""):
     ]
 
 
-def is_gone(pid):
-    try:
-        return ") Z" in Path(f"/proc/{pid}/stat").read_text()
-    except OSError:
-        return True
-
-
 @on()
 @pytest.mark.parametrize("seconds", [4, pytest.param(10, marks=pytest.mark.slow)])
 def test_a_task_that_holds_the_gil_beyond_its_lease_runs_once(work, push, seconds):
@@ -52,21 +48,43 @@ def test_a_task_that_holds_the_gil_beyond_its_lease_runs_once(work, push, second
     assert len(runs()) == 1
 
 
-@on()
-@pytest.mark.parametrize("fault", ["subprocess", "gil", "leak"])
-def test_a_faulty_task_costs_its_process_and_no_attempt_of_another_job(work, push, fault):
-    innocent = push("wait", name="innocent")
-    work("--stuck-after", 0.2, "--grace", 0.2, "--max-memory", "120M")
+@on("sqlite", "postgres", pytest.param("mysql", marks=pytest.mark.slow))
+def test_a_stuck_task_costs_its_process_once_its_neighbours_have_finished(work, push):
+    neighbour = push("wait_once")
+    work("--stuck-after", 0.2, "--grace", 0)
     eventually(runs)
-    culprit = push("leak", megabytes=2_000) if fault == "leak" else push("hang", how=fault)
-    eventually(lambda: len(runs("innocent")) == 2 and culprit.status().state == "dead")
-    assert ("MiB of memory" if fault == "leak" else "timed out") in culprit.status().error
-    (_, first, _), (_, second, attempt) = runs("innocent")
-    assert first != second and attempt == 1
-    assert all(is_gone(name.removeprefix("child:")) for name, *_ in runs("child:"))
-    eventually(lambda: is_gone(first))
+    stuck = push("hang")
+    eventually(lambda: "is replaced" in Path("log").read_text())
+    push("impatient")  # its timeout outlasts the grace period
+    eventually(lambda: runs("died:impatient"))
     Path("go").touch()
+    neighbour.result(SOON)
+    eventually(lambda: runs("died:hang"))
+    assert "timed out" in stuck.status().error
+    [(_, process, _)] = runs("once")
+    assert all(is_gone(name.removeprefix("child:")) for name, *_ in runs("child:"))
+    eventually(lambda: is_gone(process))
+
+
+@pytest.mark.parametrize("fault", ["leak", pytest.param("hog_gil", marks=pytest.mark.slow)])
+def test_a_fault_of_one_of_several_jobs_is_found_by_running_them_alone(work, push, fault):
+    innocent = push("wait_for_retry")
+    work("--stuck-after", 0, "--grace", 0, "--max-memory", "120M", "--lease", 2)
+    eventually(runs)
+    culprit = push("leak", megabytes=2_000) if fault == "leak" else push(fault)
     innocent.result(SOON)
+    eventually(lambda: runs(f"died:{fault}"))
+    assert ("MiB of memory" if fault == "leak" else "GIL") in culprit.status().error
+
+
+@pytest.mark.parametrize("processes", [0, 1])
+def test_one_worker_runs_on_the_main_thread_where_any_call_is_interrupted(work, push, processes):
+    jobs = [push("on_main_thread", how=how) for how in ("read", "sleep", "backtrack")]
+    worker = work("--workers", 1, "--processes", processes)
+    [process] = {job.result(SOON) for job in jobs}
+    os.kill(process, signal.SIGTERM)
+    eventually(lambda: is_gone(process))
+    assert processes or worker.wait(SOON) == 0
 
 
 def test_sigterm_stops_the_supervisor_although_nobody_reads_its_log(work, push):
@@ -99,9 +117,8 @@ def test_sigterm_ends_the_wait_for_a_free_connection(work, processes):
                 admin.execute(f"DROP ROLE {role}")
 
 
-@pytest.mark.parametrize("fault", ["block_loop", "backtrack"])
-def test_a_job_that_times_out_because_another_blocks_it_uses_no_attempt(work, push, fault):
-    innocent, culprit = push("impatient"), push(fault)
+def test_a_job_that_times_out_because_another_blocks_its_loop_uses_no_attempt(work, push):
+    innocent, culprit = push("impatient"), push("block_loop")
     assert work("--stuck-after", 0.2, "--grace", 0, "--drain").wait(SOON) == 0
     assert (innocent.status().state, culprit.status().state) == ("done", "dead")
 
@@ -115,7 +132,7 @@ def test_long_jobs_in_replaced_processes_do_not_hold_up_the_queue(work, push):
 
 def test_an_exit_lets_tasks_finish_and_keeps_a_job_while_its_thread_runs(start, app):
     script = """
-import asyncio, atexit, threading, time
+import asyncio, atexit, os, threading
 atexit.register(lambda: print(endless.show().state))
 import rowq
 app, started = rowq.App(), threading.Semaphore(0)
@@ -126,7 +143,7 @@ async def finishing():
         await asyncio.sleep(0.01)
     await asyncio.to_thread(int)
 finishing.push()
-endless = app.task(lambda: (started.release(), time.sleep(600))).push()
+endless = app.task(lambda: (started.release(), os.read(os.pipe()[0], 1))).push()
 rowq.Worker(app, rowq.WorkerOptions(grace=1)).start()
 started.acquire(), started.acquire()
 """
@@ -196,6 +213,30 @@ def test_health_and_metrics_cover_all_processes_while_one_holds_the_gil(work, pu
     types = re.findall(r"# TYPE (\S+)", get("/metrics").text)
     assert len(types) == len(set(types))
     assert [get(path).status_code for path in ("/healthz", "/readyz", "/")] == [200, 200, 404]
+
+
+def test_the_supervisor_is_not_ready_until_a_replacement_works(work, push):
+    work("--max-jobs", 1, "--listen", "127.0.0.1:0")
+    eventually(lambda: get("/readyz").is_success)
+    Path("slow_start").touch()
+    push("nothing")
+    eventually(lambda: get("/readyz").status_code == 503)
+    assert get("/healthz").is_success
+    Path("slow_start").unlink()
+    eventually(lambda: get("/readyz").is_success)
+
+
+def test_slow_http_clients_keep_out_neither_probes_nor_new_processes(work, push):
+    worker = work("--max-jobs", 1, "--listen", "127.0.0.1:0")
+    address = ("127.0.0.1", get("/healthz").url.port)
+    resource.prlimit(worker.pid, resource.RLIMIT_NOFILE, (64, 64))
+    with contextlib.ExitStack() as clients:
+        for _ in range(200):
+            clients.enter_context(socket.create_connection(address, 5)).send(b"GET /")
+        assert get("/healthz").is_success
+        for _ in range(2):
+            push("nothing").result(SOON)
+    assert not re.search("cannot start|Traceback", Path("log").read_text())
 
 
 @pytest.mark.parametrize("processes", [0, 1])

@@ -5,6 +5,7 @@ import ctypes
 import multiprocessing
 import os
 import re
+import signal
 import subprocess
 import time
 
@@ -12,6 +13,8 @@ import rowq
 
 app = rowq.App()
 leaked = []
+while os.path.exists("slow_start"):
+    time.sleep(0.01)
 
 
 @app.task(kind="note")
@@ -71,19 +74,40 @@ def hold_gil(seconds):
     libc.sleep(seconds)
 
 
-@app.task(kind="hang", timeout=0.2, max_attempts=1)
-def hang(how):
-    if how == "gil":
-        hold_gil(600)
-    child = subprocess.Popen(["sleep", "600"])
-    note(f"child:{child.pid}")
-    child.wait()
+def note_death(event):
+    with open("runs", "a") as runs:
+        runs.write(f"died:{event.kind} {os.getpid()} {event.attempt}\n")
 
 
-@app.task(kind="impatient", timeout=2, max_attempts=1)
+@app.task(kind="wait_once", max_attempts=1)
+def wait_once():
+    wait("once")
+
+
+@app.task(kind="wait_for_retry", max_attempts=2)
+def wait_for_retry():
+    if rowq.current_job().attempt == 1:
+        wait("first")
+
+
+@app.task(kind="hog_gil", timeout=0.5, max_attempts=2, on_death=note_death)
+def hog_gil():
+    hold_gil(600)
+
+
+@app.task(kind="hang", timeout=0.5, max_attempts=1, on_death=note_death)
+def hang():
+    try:
+        note(f"child:{subprocess.Popen(['sleep', '600']).pid}")
+        time.sleep(600)
+    finally:
+        time.sleep(600)
+
+
+@app.task(kind="impatient", timeout=2, max_attempts=1, on_death=note_death)
 async def impatient():
-    if not os.path.exists("runs"):
-        note("impatient")
+    if not os.path.exists("waited"):
+        os.mkdir("waited")
         await asyncio.Event().wait()
 
 
@@ -92,14 +116,19 @@ async def block_loop():
     time.sleep(600)
 
 
-@app.task(kind="backtrack", max_attempts=1)
-def backtrack():
-    while not os.path.exists("runs") or not os.path.getsize("runs"):
-        time.sleep(0.01)
-    re.match("(a+)+b", "a" * 99)
+@app.task(kind="on_main_thread", timeout=0.3, max_attempts=1)
+def on_main_thread(how):
+    try:
+        signal.signal(signal.SIGUSR1, signal.SIG_IGN)
+        signal.set_wakeup_fd(-1)  # as asyncio does
+        if how == "backtrack":
+            re.match("(a+)+b", "a" * 99)
+        time.sleep(600) if how == "sleep" else os.read(os.pipe()[0], 1)
+    except rowq.TimedOut:
+        return os.getpid()
 
 
-@app.task(kind="leak", max_attempts=1)
+@app.task(kind="leak", max_attempts=2, on_death=note_death)
 def leak(megabytes):
     for _ in range(megabytes // 5):
         leaked.append(b"x" * 5 * 2**20)

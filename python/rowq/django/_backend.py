@@ -28,8 +28,8 @@ from .._branches import must_cancel
 from .._delivery import current_job
 from .._errors import ConfigError, EncodeError, NotFoundError, Snooze
 from .._jobs import Job, JobInfo
+from .._outcomes import RAISED
 from .._replay import class_path
-from .._worker import RAISED
 from ._app import app_of, import_tasks
 
 _MAX_KEPT_ARGUMENTS = 256 * 1024  # bytes; they share the 1 MiB of a result with its value

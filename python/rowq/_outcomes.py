@@ -1,0 +1,106 @@
+"""Turns what a task has returned or raised into the outcome of its job."""
+
+from __future__ import annotations
+
+import os
+import sys
+import traceback
+from collections.abc import Callable
+
+from . import _native
+from ._app import Handler
+from ._connector import logger
+from ._errors import (
+    ArgumentError,
+    ConnectError,
+    DatabaseError,
+    DeadLetter,
+    EncodeError,
+    Interrupted,
+    RetryAfter,
+    Snooze,
+    Suspended,
+    TimedOut,
+)
+from ._hooks import HookRunner
+from ._replay import class_path, is_final
+from ._values import microseconds
+
+RAISED = "the task raised "  # begins a recorded error, before the class and the traceback
+
+
+class Outcomes:
+    """Thread safe. `on_error` sees each exception that fails an attempt."""
+
+    def __init__(self, hooks: HookRunner, on_error: Callable[[BaseException], None] | None) -> None:
+        self._hooks = hooks
+        self._on_error = on_error
+        self._process = os.getpid()
+
+    def ack(self, job: _native.Job, handler: Handler, value: object) -> None:
+        self._hooks.remember(job, value, None)
+        signature = handler.task._signature
+        try:
+            result = signature.result.encode(value, "the task's result") if job.keeps_result else ""
+        except EncodeError as error:  # the job dies only if its push has asked for the result
+            job.ack_without_result(str(error))
+        else:
+            job.ack(result)
+
+    def fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
+        if os.getpid() != self._process:  # the task has forked, and the child has come back
+            os._exit(
+                error.code if isinstance(error, SystemExit) and isinstance(error.code, int) else 1
+            )
+        if job.was_interrupted and job.interruption == "stopped":
+            return job.release()  # also if a library has made another exception of the interruption
+        delay, error = -1, _deciding(error)
+        try:
+            if isinstance(error, (RetryAfter, Snooze)):
+                delay = microseconds(error.delay, "the delay")
+        except Exception as invalid:
+            error = invalid
+        if isinstance(error, (Snooze, Suspended, Interrupted)) and not is_final(error):
+            return job.release() if isinstance(error, Interrupted) else job.snooze(max(delay, 0))
+        # A newer or older release of the task may accept arguments that this one does not.
+        retried = isinstance(
+            error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
+        )
+        dies = isinstance(error, DeadLetter) or is_final(error) or not retried
+        trace = ""
+        try:
+            error = _without_own_frames(error)
+            trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
+            if self._on_error:
+                self._on_error(error)
+            if not isinstance(error, RetryAfter):
+                event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
+                logger.error(
+                    "job %s (%s) has raised",
+                    job.id,
+                    job.kind,
+                    exc_info=error,
+                    extra={"rowq": event},
+                )
+        except Exception:  # a faulty log handler must not cost the job its outcome
+            sys.excepthook(*sys.exc_info())
+        self._hooks.remember(job, None, error)
+        job.fail(f"{RAISED}{class_path(type(error))}", trace, dies, delay)
+
+
+def _deciding(error: BaseException) -> BaseException:
+    """Finds a job's outcome also in what an asyncio.TaskGroup raises."""
+    outcomes = (DeadLetter, Interrupted, RetryAfter, Snooze, Suspended)
+    while isinstance(error, BaseExceptionGroup) and (found := error.subgroup(outcomes)):
+        error = found.exceptions[0]
+    if not isinstance(error, TimedOut):
+        return error
+    place = (error.__cause__ or error).__traceback__
+    return TimeoutError("the task has exceeded its timeout").with_traceback(place)
+
+
+def _without_own_frames(error: BaseException) -> BaseException:
+    frames = error.__traceback__
+    while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") == "rowq":
+        frames = frames.tb_next
+    return error.with_traceback(frames)

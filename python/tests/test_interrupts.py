@@ -1,0 +1,132 @@
+"""A `def` that has to stop gets an exception: once, in its own code, and also while it waits."""
+
+import contextlib
+import logging
+import queue
+import random
+import socket
+import subprocess
+import threading
+import time
+from pathlib import Path
+from time import sleep
+
+import psycopg
+import pytest
+
+import rowq
+from conftest import SOON, drain, eventually, is_gone, on
+
+
+def forever(action):
+    while True:
+        with contextlib.suppress(Exception):
+            action()
+
+
+def test_a_timeout_ends_what_a_thread_does_and_lets_it_clean_up(app):
+    elsewhere, (ours, theirs) = app.external("other", queue="other"), socket.socketpair()
+    log = logging.Logger("busy")
+    log.addHandler(handler := logging.FileHandler("/dev/null"))
+    ways = {
+        "compute": lambda: forever(int),
+        "sleep": lambda: sleep(600),
+        "queue": queue.Queue().get,
+        "socket": ours.makefile("rb").readline,
+        "program": lambda: subprocess.check_output("sleep 600 & echo $! > pid; wait", shell=True),
+        "step": lambda: rowq.current_job().step("s", sleep, 600),
+        "result": lambda: elsewhere.using(keep_result=True).push().result(),
+        "push": lambda: forever(elsewhere.push),
+        "log": lambda: forever(lambda: log.warning("busy")),
+    }
+    cleaned, deaths = [], []
+
+    @app.task(timeout=0.5, max_attempts=1, on_death=deaths.append)
+    def task(way):
+        try:
+            ways[way]()
+        except rowq.TimedOut:
+            sleep(0.2)  # long enough for a second exception
+            cleaned.append(way)
+            raise
+
+    app.push_many(map(task.prepare, ways))
+    with ours, theirs, contextlib.closing(handler):
+        drain(app, workers=len(ways))
+    assert sorted(cleaned) == sorted(ways)
+    assert [type(one.exception) for one in deaths] == [TimeoutError] * len(ways)
+    assert all(is_gone(one.read_text().strip()) for one in Path().glob("pid"))
+
+
+@on("postgres")
+def test_a_timeout_cancels_a_query_and_leaves_its_connection_usable(app, url):
+    with psycopg.connect(url, autocommit=True) as connection:
+
+        @app.task(timeout=0.5, keep_result=True, max_attempts=1)
+        def task():
+            with contextlib.suppress(rowq.TimedOut):
+                connection.execute("SELECT pg_sleep(600)")
+            return connection.execute("SELECT 7 FROM pg_sleep(0.3)").fetchone()[0]
+
+        job = task.push()
+        drain(app)
+    assert job.result(0) == 7
+
+
+def test_a_cancellation_and_the_end_of_the_grace_period_interrupt_a_thread(app):
+    started = threading.Semaphore(0)
+
+    @app.task(max_attempts=1)
+    def task():
+        try:
+            started.release()
+            sleep(600)
+        except rowq.Interrupted as error:
+            raise RuntimeError("aborted") from error
+
+    cancelled, stopped = task.push(), task.push()
+    with rowq.Worker(app, rowq.WorkerOptions(grace=0)) as worker:
+        assert started.acquire(timeout=SOON) and started.acquire(timeout=SOON)
+        cancelled.cancel()
+        eventually(lambda: cancelled.show().state == "cancelled")
+    assert worker.wait(SOON)
+    assert (stopped.show().state, stopped.show().attempt) == ("due", 1)
+
+
+@pytest.mark.parametrize("count", [100, pytest.param(3_000, marks=pytest.mark.slow)])
+def test_the_exception_reaches_neither_middleware_nor_the_next_job(app, count):
+    left, dead = [], []
+
+    @app.run_middleware
+    @contextlib.contextmanager
+    def middleware(job):
+        try:
+            yield
+        finally:
+            sleep(0.02)
+            left.append(job.id)
+
+    @app.task(timeout=0.01, max_attempts=1)
+    def late():
+        with socket.socket(type=socket.SOCK_DGRAM) as silent:
+            silent.settimeout(random.uniform(0.005, 0.1))
+            silent.recv(1)  # raises, which leaves rowq's exception pending
+
+    healthy = app.task(lambda: sleep(0.01), max_attempts=1, on_death=dead.append)
+    app.push_many([late.prepare(), healthy.prepare()] * count)
+    drain(app, workers=32)
+    assert (len(left), dead) == (2 * count, [])
+
+
+def test_sleep_is_unchanged_for_a_task_in_time(app):
+    @app.task(keep_result=True, max_attempts=1)
+    def task():
+        for invalid in (-1, "1", float("nan"), 10**400):
+            pytest.raises((ValueError, TypeError, OverflowError), sleep, invalid)
+        start = time.monotonic()
+        sleep(0.15)
+        return time.monotonic() - start
+
+    job = task.push()
+    drain(app)
+    assert job.result(0) >= 0.15

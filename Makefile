@@ -7,7 +7,7 @@ MAKEFLAGS += --no-print-directory
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
 	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
-	check-newest coverage
+	check-newest coverage test-python-versions test-python-asan
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -34,7 +34,7 @@ package:  ## build Debian packages in build/packages
 	@tools/setup package
 	@packaging/build
 
-wheel:  ## build the Python package in build/wheel; needs micromamba or Python 3.12
+wheel:  ## build the Python package in build/wheel; needs micromamba or Python 3.11
 	@tools/setup install
 	@tools/wheel release build/wheel
 
@@ -75,7 +75,7 @@ test-all:  ## everything: .ci/run, then test-rest
 
 test-rest:  ## the stages that .ci/run omits
 	@tools/stages check-tidy test-slow test-python-slow test-relay test-frameworks torture \
-		check-asan-slow check-tsan-slow check-files check-newest test-subproject \
+		check-asan-slow check-tsan-slow check-files check-newest test-subproject test-python-versions test-python-asan \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
@@ -86,6 +86,13 @@ test-slow:  ## the tests that `make test` omits, except torture, on an optimised
 test-python:  ## check the Python package and test its wheel; ONLY is passed to pytest's -k
 	@tools/setup test
 	@python/tests/run quick -m 'not slow' -k "$$ONLY"
+
+test-python-versions:  ## test-python on Python 3.11 with Django 5.2, and on Python 3.14
+	@ROWQ_PYTHON=3.11 $(MAKE) test-python
+	@ROWQ_PYTHON=3.14 $(MAKE) test-python
+
+test-python-asan:  ## test-python with the extension under ASan; needs micromamba
+	@ROWQ_PYTHON_ASAN=1 $(MAKE) test-python
 
 test-python-slow:  ## its long tests: killed processes, a million tasks and 200 exits
 	@tools/setup test

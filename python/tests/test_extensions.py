@@ -101,7 +101,7 @@ def test_hooks_report_what_was_committed(app):
     ) == [
         ("expire", "expired", "NoneType"),
         ("hang", "dead", "TimeoutError"),
-        ("large", "dead", "NoneType"),
+        ("large", "dead", "DeadLetter"),
         ("raise", "dead", "KeyError"),
         ("raise", "failed", "KeyError"),
         ("return", "succeeded", "NoneType"),

@@ -251,7 +251,8 @@ JobList Scheduler::pull(std::size_t max, Time now) {
     }
     last_pulled_ = jobs.size();
     last_pull_ = now;
-    if (!jobs.empty()) standing_demand_ = 0;
+    // In a pool, a less urgent queue would get the next free worker before the program has asked again.
+    if (!jobs.empty() && config_.pool_size == 0) standing_demand_ = 0;
     return jobs;
 }
 

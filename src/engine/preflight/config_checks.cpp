@@ -145,7 +145,7 @@ Findings check_columns(
         findings.push_back(
             {ErrorCode::schema, "order by key needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +
-                 "\" NOT NULL, and give a unique key to each job that needs no ordering; \"rowq init --order key\" creates such a table. Or choose the order none"});
+                 "\" NOT NULL, and give a unique key to each job that needs no ordering; \"rowq init --order key\" creates such a table, as does Python's App(order=\"key\"). Or choose the order none"});
     return findings;
 }
 

@@ -82,6 +82,24 @@ class Connector:
         """Encloses each call of a hook, for example to close the connections that it has opened."""
         return contextlib.nullcontext()
 
+    def around_test_run(self) -> contextlib.AbstractContextManager[object]:
+        """Encloses `TestQueue.run` on the test's thread, to lend its connections to the tasks."""
+        return contextlib.nullcontext()
+
+    def admits(self, worker: object) -> bool:
+        """Whether a `Worker` may start. If not, it runs no job, as within a `TestQueue`."""
+        return True
+
+    def migrate(self) -> None:
+        """Creates a missing job table, and creates or upgrades the control tables."""
+        engine = new_engine(self.url(), self.table, config=self._config)
+        engine.open(True)
+        engine.migrate()
+
+    def migration_sql(self) -> list[str]:
+        """Returns idempotent statements that do the same, for other tools. Does not connect."""
+        return new_engine(self.url(), self.table, config=self._config).creation_sql()
+
     def setup_hint(self) -> str:
         """Returns the advice in the error about a missing table."""
         return f'run "rowq init --table {self.table}"'
@@ -89,6 +107,14 @@ class Connector:
     def close(self) -> None:
         """Closes rowq's connections, as the interpreter's exit does. A later use opens new ones."""
         self._engines.clear()
+
+    def _write(self, write: Write[R], session: _sessions.Session | None) -> R:
+        if session is not None:
+            session.check_database(self.url())
+        engine = self._engine(session)
+        result = write(engine, session)
+        forward_log(engine)
+        return result
 
     def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:
         process, url = os.getpid(), self.url()
@@ -121,23 +147,17 @@ class Client:
 
     def write(self, given: object, write: Write[R]) -> R:
         if (connection := self.connector.connection(given)) is None:
-            return self._write_in(write, None)
+            return self.connector._write(write, None)
         with _sessions.adapt(connection) as session:
-            return self._write_in(write, session)
+            return self.connector._write(write, session)
 
     async def awrite(self, given: object, write: Write[R]) -> R:
         connection = self.connector.connection(given)
         if connection is None or (given is None and not _sessions.is_async(connection)):
             return await self.connector.run_blocking(lambda: self.write(given, write))
-        return await _sessions.push_async(connection, functools.partial(self._write_in, write))
-
-    def _write_in(self, write: Write[R], session: _sessions.Session | None) -> R:
-        if session is not None:
-            session.check_database(self.connector.url())
-        engine = self.connector._engine(session)
-        result = write(engine, session)
-        forward_log(engine)
-        return result
+        return await _sessions.push_async(
+            connection, functools.partial(self.connector._write, write)
+        )
 
 
 def _normalized(url: str) -> str:

@@ -76,10 +76,10 @@ class HookRunner:
         if outcomes and (error or "succeeded" in outcomes) and job.interruption != "lost":
             self._endings[job.id, job.attempt] = value, error
 
-    def serve(self, worker: _native.Worker) -> None:
+    def serve(self, worker: _native.Worker, call: Callable[[Callable[[], None]], None]) -> None:
         while text := worker.next_notice():
             try:
-                self._deliver(json.loads(text))
+                call(lambda: self._deliver(json.loads(text)))
             except BaseException:
                 logger.exception("the hooks of a job could not be called")
 

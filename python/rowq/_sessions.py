@@ -13,7 +13,7 @@ import os
 import re
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any, TypeAlias, TypeVar
 
@@ -40,6 +40,7 @@ class Session:
     placeholder: str
     in_transaction: bool  # the next statement is part of one that the application will commit
     needs_begin: bool = False
+    connection: Any = None  # the object that commits and rolls back
 
     @property
     def holds_file(self) -> bool:
@@ -90,7 +91,7 @@ def _plain(value: object) -> object:
     return json.dumps(value) if isinstance(value, (list, dict)) else str(value)
 
 
-def _client_of(connection: object) -> str:
+def client_of(connection: object) -> str:
     """The package that defines the connection's class, or else a base class."""
     known = (
         "psycopg",
@@ -120,7 +121,7 @@ def _unsupported(connection: object) -> ConfigError:
 def _session_for(raw: Any, execute: Execute, autocommit: bool = True) -> Session:
     """`autocommit`: false if SQLAlchemy will begin a transaction for asyncpg."""
     with contextlib.suppress(AttributeError):  # a cursor or a pool
-        match _client_of(raw):
+        match client_of(raw):
             case "psycopg" | "psycopg2":
                 is_open = raw.info.transaction_status != 0
                 return Session(execute, "PostgreSQL", "%s", is_open or not raw.autocommit)
@@ -141,9 +142,24 @@ def _session_for(raw: Any, execute: Execute, autocommit: bool = True) -> Session
     raise _unsupported(raw)
 
 
+def has_open_transaction(raw: Any) -> bool:
+    """Whether a driver's connection has work that it may still commit or roll back."""
+    with contextlib.suppress(Exception):  # it is closed, or back in its pool
+        match client_of(raw):
+            case "psycopg" | "psycopg2":
+                return not raw.closed and raw.info.transaction_status != 0
+            case "asyncpg":
+                return not raw.is_closed() and bool(raw.is_in_transaction())
+            case "pymysql":
+                return bool(raw.open and raw.server_status & _SERVER_STATUS_IN_TRANS)
+            case "sqlite3":
+                return bool(raw.in_transaction)
+    return False
+
+
 def _plain_cursor(raw: Any) -> Any:
     """Returns a cursor whose rows are tuples, whatever the connection's default is."""
-    match client := _client_of(raw):
+    match client := client_of(raw):
         case "psycopg":
             psycopg = sys.modules["psycopg"]
             factory = raw.cursor_factory
@@ -163,7 +179,7 @@ def _generated_id(sql: str, result: Any) -> Rows:
     return [[result.lastrowid]] if "INSERT" in sql and result.lastrowid else []
 
 
-def _dbapi_session(raw: Any) -> Session:
+def _dbapi_session(raw: Any, owner: Any) -> Session:
     def execute(sql: str, parameters: list[Any]) -> Rows:
         with contextlib.closing(_plain_cursor(raw)) as cursor:
             cursor.execute(sql, *([parameters] if parameters else []))
@@ -172,6 +188,7 @@ def _dbapi_session(raw: Any) -> Session:
             return _generated_id(sql, cursor) if session.database == "MySQL" else []
 
     session = _session_for(raw, execute)
+    session.connection = owner
     return session
 
 
@@ -198,18 +215,19 @@ def _sqlalchemy_session(connection: Any) -> Session:
     if not connection.in_transaction():
         connection.begin()  # its event listeners may send BEGIN
         session = _session_for(pooled.driver_connection, execute, autocommit)
+    session.connection = connection
     return session
 
 
 def is_async(connection: object) -> bool:
-    return inspect.iscoroutinefunction(getattr(connection, "execute", None)) or _client_of(
+    return inspect.iscoroutinefunction(getattr(connection, "execute", None)) or client_of(
         connection
     ) in ("asyncpg", "aiosqlite", "aiomysql")
 
 
 @contextlib.contextmanager
 def adapt(connection: Any) -> Iterator[Session]:
-    client = _client_of(connection)
+    client = client_of(connection)
     # mysqlclient does not tell whether an explicit BEGIN has overridden its autocommit mode.
     if is_async(connection) or client == "MySQLdb":
         raise _unsupported(connection)
@@ -219,9 +237,9 @@ def adapt(connection: Any) -> Iterator[Session]:
         connection.validate_no_broken_transaction()
         connection.cursor().close()  # connects, after Django's health check
         with connection.wrap_database_errors:
-            yield _dbapi_session(connection.connection)
+            yield _dbapi_session(connection.connection, connection.ops.connection)  # not a proxy
     else:
-        yield _dbapi_session(connection)
+        yield _dbapi_session(connection, connection)
 
 
 _parameter_types: dict[str, list[str]] = {}
@@ -268,11 +286,11 @@ async def _adapt_async(connection: Any, relay: Execute) -> tuple[Session, AsyncE
         raise ConfigError(
             f"a {type(connection).__name__} is not an asynchronous connection: call push()"
         )
-    match _client_of(connection):
+    match client_of(connection):
         case "asyncpg":
-            return _session_for(connection, relay), through_asyncpg
+            return replace(_session_for(connection, relay), connection=connection), through_asyncpg
         case "psycopg":
-            return _session_for(connection, relay), through_psycopg
+            return replace(_session_for(connection, relay), connection=connection), through_psycopg
         case "sqlalchemy":
             if hasattr(connection, "get_bind"):
                 connection = await connection.connection()

@@ -124,7 +124,6 @@ class Worker:
         self._for_loop: deque[tuple[_native.Job, Handler]] = deque()
         self._loop_was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
-        self._on_error: Callable[[BaseException], None] | None = None
 
     def start(self) -> None:
         """Checks the table and starts the threads. Raises `ConfigError`, and as `App` does.
@@ -172,6 +171,8 @@ class Worker:
         if not app._handlers:
             raise ConfigError("the app has no tasks: import the modules that declare them")
         self._plan = plan_for(app, options)
+        if not app.connector.admits(self):
+            return self._ended.set()
         self._workers = self._plan.workers
         options["stuck_after"] = microseconds(options["stuck_after"], "stuck_after")
         self._engine = self._when_server_has_room(control, app._client.engine)
@@ -198,7 +199,7 @@ class Worker:
         _spawn(self._tick)
         _spawn(self._forward_log)
         if self._hooks.watched:
-            _spawn(self._hooks.serve, self._native)
+            _spawn(self._hooks.serve, self._native, self._call_hooks)
         _spawn(self._serve)
 
     def _when_server_has_room(self, control: int, start: Callable[[], R]) -> R:
@@ -225,6 +226,9 @@ class Worker:
         finally:
             _running.discard(self)
             self._ended.set()
+
+    def _call_hooks(self, deliver: Callable[[], None]) -> None:
+        deliver()
 
     def _forward_log(self) -> None:
         while not self._ended.wait(_TICK):
@@ -412,8 +416,6 @@ class Worker:
         try:
             error = _without_own_frames(error)
             trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
-            if self._on_error:
-                self._on_error(error)
             if not isinstance(error, RetryAfter):
                 event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
                 logger.error(

@@ -1,0 +1,188 @@
+"""What a test sees. It extends the app with a connector, middleware and hooks."""
+
+import asyncio
+import contextlib
+import functools
+import time
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Self
+
+from .._annotations import signature_of
+from .._app import App
+from .._connector import new_engine
+from .._delivery import Delivery
+from .._errors import ConfigError, DeadLetter, RetryAfter
+from .._hooks import JobEvent
+from .._pushes import NewJob
+from .._tasks import Task
+from .._values import Duration, microseconds
+from .._worker import _running
+from ._connector import TemporaryConnector
+from ._worker import InlineWorker
+
+
+class TestQueue:
+    """Within `with`, sends the jobs of `app` to a temporary database, where only `run` runs them.
+
+    - `db`: a server on which to create the database. Default: a SQLite file. `url` is its address.
+    - `queues`: those that no task declares, and that are first used after the first `run`.
+
+    A push that is [rolled back](testing.md#transactions) does not count. A `Worker` that starts
+    meanwhile runs no job, schedules do not run, and results that are kept do not expire. Any thread
+    may push, but call these methods from one.
+    """
+
+    __test__ = False
+
+    def __init__(self, app: App, db: str = "sqlite:", *, queues: tuple[str, ...] = ()) -> None:
+        self._app = app
+        self._queues = set(queues)
+        self._engine = new_engine(db, "rowq_jobs", is_temporary=True)
+        self._engine.open(True)
+        self._worker: InlineWorker | None = None
+        self._errors: list[BaseException] = []
+        self._offset = 0  # of the clock, in microseconds
+        self.url = self._engine.url
+
+    def __enter__(self) -> Self:
+        app = self._app
+        if isinstance(app.connector, TemporaryConnector):
+            raise ConfigError("the app already uses a TestQueue")
+        app.connector = self._connector = TemporaryConnector(self._engine, app.connector)
+        app.push_middleware(self._connector.record)
+        app.run_middleware(self._refuse_rolled_back)
+        app.on_retry(self._note_error)
+        app.on_death(self._note_error)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self._worker:
+            self._worker.close()
+        self._app.connector, self._worker = self._connector.real, None
+        for extension in (self._connector.record, self._refuse_rolled_back, self._note_error):
+            self._app.remove(extension)
+        self._connector.discard()
+        self._errors.clear()
+        del self._engine
+
+    def pushed(self, task: object = None) -> list[NewJob[Any]]:
+        """Returns the jobs pushed so far, without duplicates: all, or those of a task or a kind."""
+        if not isinstance(task, str | None):
+            task = task.kind if isinstance(task, Task) else _backend_of(task).kind_of(task)
+        return [job for job in self._connector.pushed() if task in (None, job.kind)]
+
+    def assert_pushed(self, task: object, /, *args: object, **kwargs: object) -> None:
+        """Raises `AssertionError` unless a task of rowq or Django was pushed with the arguments."""
+        __tracebackhide__ = True
+        if isinstance(task, Task):
+            expected = task.prepare(*args, **kwargs)
+        else:
+            expected = _backend_of(task).prepare(task, args, kwargs)
+        wanted, *found = (_arguments(task, job) for job in [expected, *self.pushed(task)])
+        if wanted not in found:
+            raise AssertionError(f"{expected.kind} was not pushed with {wanted}, but with {found}")
+
+    def advance(self, duration: Duration) -> None:
+        """Moves rowq's clock forward, but not Python's."""
+        by = microseconds(duration, "duration")
+        microseconds((self._offset + by) / 1e6, "the sum of the skipped times")
+        self._offset += by
+        self._engine.advance(by)
+
+    def run(
+        self, *, skip_delays: bool = True, raise_errors: bool = True, timeout: Duration = 10
+    ) -> None:
+        """Runs jobs and their hooks until none is due. Each `def` runs on the calling thread.
+
+        - `skip_delays`: advances the clock over delays, backoffs and sleeps, but not to the
+          timeout of an event.
+        - `raise_errors`: raises a task's exception here, instead of skipping to its retry.
+        - `timeout`: in real time. Then `WaitTimeoutError` is raised, once no `def` is running.
+        """
+        blocked, loop = asyncio._get_running_loop(), self._loop_of_embedded_worker()
+        run = functools.partial(
+            self._run, None if loop is blocked else loop, skip_delays, raise_errors, timeout
+        )
+        if blocked is None:
+            return run()
+        with ThreadPoolExecutor(1) as executor:  # a `def` does not expect a loop on its thread
+            executor.submit(run).result()
+
+    async def arun(
+        self, *, skip_delays: bool = True, raise_errors: bool = True, timeout: Duration = 10
+    ) -> None:
+        """Like `run`, for coroutines."""
+        loop = self._loop_of_embedded_worker() or asyncio.get_running_loop()
+        run = functools.partial(self._run, loop, skip_delays, raise_errors, timeout)
+        await self._connector.run_blocking(run)
+
+    def _run(
+        self,
+        loop: asyncio.AbstractEventLoop | None,
+        skip_delays: bool,
+        raise_errors: bool,
+        timeout: Duration,
+    ) -> None:
+        deadline = time.monotonic_ns() // 1_000 + microseconds(timeout, "timeout")
+        self._errors.clear()
+        with self._connector.real.around_test_run():
+            used = self._used_queues()
+            if self._worker is None:
+                self._queues |= self._app.queues | used
+                self._worker = InlineWorker(self._app, sorted(self._queues))
+            while True:
+                now = time.time_ns() // 1_000 + self._offset
+                with self._worker.running_on(loop):
+                    self._worker.run_due(lambda: max(deadline - time.monotonic_ns() // 1_000, 0))
+                if self._errors and raise_errors:
+                    raise self._errors[0]
+                if not skip_delays or (due := self._engine.next_due_time(now)) is None:
+                    break
+                self.advance(max(due - self._offset - time.time_ns() // 1_000, 0) / 1e6)
+        if missed := self._used_queues() - self._queues:
+            raise ConfigError(
+                f"the queue {min(missed)} was first used too late: pass it in `queues`"
+            )
+
+    def _used_queues(self) -> set[str]:
+        kinds = self._app.tasks
+        return {job.options["queue"] for job in self.pushed() if job.kind in kinds}
+
+    def _loop_of_embedded_worker(self) -> asyncio.AbstractEventLoop | None:
+        """The application's asynchronous connections work only on that loop."""
+        workers = [*self._connector.idle_workers, *(_running - {self._worker})]
+        loops = [worker._loop for worker in workers if worker._app is self._app]
+        return next((loop for loop in loops if loop and loop.is_running()), None)
+
+    def _refuse_rolled_back(self, job: Delivery) -> contextlib.nullcontext[None]:
+        """The worker may have prefetched a job before the task that pushed it has rolled back."""
+        if self._connector.is_rolled_back(job.id):
+            raise _RolledBack("the push of this job was rolled back")
+        return contextlib.nullcontext()
+
+    def _note_error(self, event: JobEvent) -> None:
+        if not isinstance(event.exception, RetryAfter | _RolledBack | None):
+            self._errors.append(event.exception)
+
+
+class _RolledBack(DeadLetter):
+    pass
+
+
+def _backend_of(task: Any) -> Any:
+    backend = task.get_backend() if hasattr(task, "get_backend") else None
+    if not hasattr(backend, "kind_of"):
+        raise ConfigError(f"expected a task of rowq or of rowq.django.Backend, not {task!r}")
+    return backend
+
+
+def _arguments(task: Any, job: NewJob[Any]) -> dict[str, Any]:
+    """By name, so that it does not matter which were passed by position."""
+    stored = job.arguments
+    if isinstance(task, Task):
+        return stored
+    function = functools.partial(task.func, *[None] * task.takes_context)
+    with contextlib.suppress(TypeError):  # Django does not check the arguments
+        signature = signature_of(function, follow_wrapped=True)
+        return signature.bind(*stored["args"], **stored["kwargs"]).arguments
+    return {"args": stored["args"], "kwargs": stored["kwargs"]}

@@ -1,0 +1,83 @@
+"""Runs tasks where a test has its connections.
+
+A test's uncommitted rows are visible only through its own connection, which belongs to its thread
+or its event loop. So this worker's threads hand each `def` and each hook over to the test's thread.
+"""
+
+import asyncio
+import contextlib
+import contextvars
+import functools
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from queue import SimpleQueue
+
+from .. import _native
+from .._app import App, Handler
+from .._errors import WaitTimeoutError
+from .._worker import Worker, WorkerOptions
+
+
+class InlineWorker(Worker):
+    def __init__(self, app: App, queues: list[str]) -> None:
+        super().__init__(app, WorkerOptions(queues=queues, workers=1, grace=1))
+        self._calls = SimpleQueue[tuple[Callable[[], None], Future[None]] | None]()
+
+    @contextlib.contextmanager
+    def running_on(self, loop: asyncio.AbstractEventLoop | None) -> Iterator[None]:
+        """Takes jobs only within this block, and runs coroutines on `loop` if there is one."""
+        own, self._loop = self._loop, loop or self._loop
+        try:
+            self._native.set_suspended(False) if self._process else self.start()
+            yield
+        finally:
+            if loop:
+                self._loop = own
+            if self._process:
+                self._native.set_suspended(True)
+
+    def run_due(self, time_left: Callable[[], int]) -> None:
+        """Returns when no job is due and no hook is pending. The time is in microseconds."""
+
+        def wait() -> None:
+            if not time_left():
+                raise RuntimeError("new jobs keep becoming due")
+            self._engine.advance(0)  # makes the worker look again
+            self._engine.wait_until_quiet(time_left())
+            if not self._native.wait_for_hooks(time_left()):
+                raise RuntimeError("a hook is still running")
+
+        try:
+            while self._make_calls_during(wait):  # the last hook may have pushed a job
+                pass
+        except RuntimeError as error:
+            raise WaitTimeoutError(f"the jobs have not ended in time: {error}") from None
+
+    def close(self) -> None:
+        self._make_calls_during(self.stop)
+
+    def _make_calls_during(self, wait: Callable[[], None]) -> bool:
+        """Returns whether there were any."""
+        executor, has_called = ThreadPoolExecutor(1), False
+        waiting = executor.submit(wait)
+        executor.shutdown(wait=False)
+        waiting.add_done_callback(lambda _: self._calls.put(None))
+        while not waiting.done():
+            if handed_over := self._calls.get():
+                (call, done), has_called = handed_over, True
+                try:
+                    contextvars.Context().run(call)
+                finally:
+                    done.set_result(None)
+        waiting.result()
+        return has_called
+
+    def _hand_over(self, call: Callable[[], None]) -> None:
+        self._calls.put((call, done := Future[None]()))
+        done.result()
+
+    def _run(self, job: _native.Job, handler: Handler) -> None:
+        self._hand_over(functools.partial(super()._run, job, handler))
+
+    def _call_hooks(self, deliver: Callable[[], None]) -> None:
+        self._hand_over(deliver)

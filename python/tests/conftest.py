@@ -52,6 +52,15 @@ def postgres_arguments(url):
     } | query
 
 
+def sqlalchemy_url(url, driver):
+    scheme, _, rest = url.partition(":")
+    if scheme == "sqlite":
+        return f"sqlite+{driver}:///{rest}"
+    if scheme.startswith("postgres"):
+        return f"postgresql+{driver}:{rest}"
+    return f"{scheme}+{driver}:{rest.partition('?')[0]}"
+
+
 @pytest.fixture
 def server():
     return "sqlite"

@@ -1,20 +1,21 @@
-"""What test_examples.py runs in the Django example's shell, beside a worker with one thread."""
+"""What test_django.py runs in the Django example's shell."""
 
 import asyncio
 import logging
+import threading
 from datetime import timedelta
 
 import pytest
 from asgiref.sync import async_to_sync, sync_to_async
 from django.contrib.auth.models import User
 from django.db import connection, transaction
-from django.tasks import task
-from django.tasks.exceptions import TaskResultDoesNotExist
 from django.utils import timezone
-from shop.tasks import sign_up, welcome
+from shop.tasks import sign_up, task, welcome
 
-from conftest import SOON, eventually
-from rowq.django import get_app
+import rowq
+from conftest import SOON, command, drain, eventually
+from rowq.django import get_app, schedule
+from rowq.django._compat import TaskResultDoesNotExist
 
 SESSION_SQL = {
     "postgresql": ("SELECT pg_backend_pid()", "SELECT pg_terminate_backend(%s, 10000)"),
@@ -50,13 +51,14 @@ def finished(result):
     return result
 
 
-def main():
+def beside_a_worker_with_one_thread():
     unique = select.using(unique_key="k", delay=3_600)
     for rolls_back in (True, False):
         with transaction.atomic():
             assert async_to_sync(unique.apush)("").outcome == "inserted"
             assert unique.push("").outcome == "duplicate"
             result = sign_up("ada")
+            result.refresh()
             assert get_app().send_event("signed up")
             with get_app().group("g") as group:
                 select.using(group=group).push("SELECT 1")
@@ -80,6 +82,7 @@ def main():
 
     running = endless.enqueue()
     eventually(lambda: running.refresh() or running.status == "RUNNING")
+    assert running.started_at
     get_app().job(running.id).cancel()
     assert finished(running).status == "FAILED"
 
@@ -90,3 +93,50 @@ def main():
         connection.cursor().execute(kill, [session])
         assert select.push(identify).result(SOON) != session
         assert len({select_async.push(identify).result(SOON) for _ in "12"}) == 2
+
+
+@task
+@transaction.atomic
+def read_and_write():
+    User.objects.create(username=str(User.objects.count()))
+
+
+@task
+async def read_and_write_async():
+    await read_and_write.acall()
+
+
+def contend_for_sqlite():
+    with transaction.atomic():
+        for one in [read_and_write, read_and_write_async] * 50:
+            one.enqueue()
+    drain(get_app())
+    assert User.objects.count() == 100
+
+
+all_running = threading.Barrier(8)
+
+
+@task
+def hold_a_connection():
+    User.objects.count()
+    all_running.wait(SOON / 3)
+
+
+def exceed_the_pool():
+    for _ in range(all_running.parties):
+        hold_a_connection.enqueue()
+    connection.close()
+    drain(get_app(), workers=all_running.parties)
+    assert get_app().jobs.list() == []
+
+
+def use_two_backends():
+    plain, patient = welcome.enqueue(0), welcome.using(backend="patient").enqueue(0)
+    schedule("often", read_and_write, every=1)
+    with rowq.Worker(get_app()):
+        assert finished(plain).attempts == 1
+        eventually(User.objects.exists)
+    command("python", "manage.py", "rowq_worker", "--backend=patient", "--drain", "--processes=0")
+    assert (finished(patient).attempts, patient.backend) == (3, "patient")
+    assert patient.started_at < patient.last_attempted_at

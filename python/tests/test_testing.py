@@ -7,6 +7,8 @@ import threading
 
 import pytest
 import sqlalchemy
+from fastapi import FastAPI
+from fastapi.testclient import TestClient
 
 import rowq
 from conftest import SOON, eventually, on
@@ -154,6 +156,25 @@ def test_coroutines_run_on_the_loop_of_the_application(app, rowq_queue):
 
     asyncio.run(main())
     assert [one is threading.current_thread() for one in threads] == [True, True, False]
+
+
+@on("postgres")
+def test_a_task_uses_the_asynchronous_connection_of_a_fastapi_app(app, url, rowq_queue):
+    queue = rowq_queue(app)
+
+    @contextlib.asynccontextmanager
+    async def lifespan(api):
+        async with connected(url, "asyncpg") as api.state.db, rowq.Worker(app):
+            yield
+
+    @app.task(keep_result=True)
+    async def select():
+        return await api.state.db.fetchval("SELECT 1")
+
+    with TestClient(api := FastAPI(lifespan=lifespan)):
+        job = select.push()
+        queue.run(timeout=SOON)
+    assert job.result(0) == 1
 
 
 def test_run_gives_up_on_jobs_that_never_end(app, rowq_queue):

@@ -1,42 +1,51 @@
-"""A user and the job that welcomes them commit together. Run it with `fastapi dev main.py`."""
+"""A user and the job that welcomes them commit together.
+
+Run it with `fastapi dev main.py`, and test it with `pytest`. For a server, set DATABASE_URL to one
+such as postgresql+psycopg://user@host/db or mysql+pymysql://user@host/db.
+"""
 
 import contextlib
+import os
 from collections.abc import AsyncIterator
 
 from fastapi import FastAPI, HTTPException
-from sqlalchemy import text
+from sqlalchemy import Boolean, Column, MetaData, String, Table, create_engine
 from sqlalchemy.exc import IntegrityError
-from sqlalchemy.ext.asyncio import create_async_engine
 
 import rowq
 
-engine = create_async_engine("sqlite+aiosqlite:///users.db")
-queue = rowq.App("sqlite:users.db")
+SERVER = os.environ.get("DATABASE_URL")
+engine = create_engine(SERVER or "sqlite:///users.db")
+queue = rowq.App(SERVER or "sqlite:users.db")
+users = Table(
+    "users", MetaData(), Column("email", String(254), primary_key=True), Column("welcomed", Boolean)
+)
 
 
 @queue.task(keep_result=True, timeout=30)
-async def welcome(email: str) -> str:
+def welcome(email: str) -> str:
+    with engine.begin() as connection:
+        connection.execute(users.update().filter_by(email=email).values(welcomed=True))
     return f"sent to {email}"
 
 
 @contextlib.asynccontextmanager
 async def lifespan(_: FastAPI) -> AsyncIterator[None]:
-    async with engine.begin() as connection:
-        await connection.execute(text("CREATE TABLE IF NOT EXISTS users (email text UNIQUE)"))
+    users.metadata.create_all(engine)
     async with rowq.Worker(queue):  # or, in processes of their own: rowq-worker main:queue
         yield
-    await engine.dispose()
+    engine.dispose()
 
 
 app = FastAPI(lifespan=lifespan)
 
 
 @app.post("/users")
-async def sign_up(email: str) -> dict[str, object]:
+def sign_up(email: str) -> dict[str, object]:
     try:
-        async with engine.begin() as connection:
-            job = await welcome.using(connection=connection).apush(email)
-            await connection.execute(text("INSERT INTO users VALUES (:email)"), {"email": email})
+        with engine.begin() as connection:
+            job = welcome.using(connection=connection).push(email)  # async engine: await apush()
+            connection.execute(users.insert().values(email=email))
     except IntegrityError:
         raise HTTPException(409, "this address is taken") from None
     return {"job": job.id}

@@ -1,6 +1,6 @@
-"""A backend for `django.tasks`. Add "rowq.django" to INSTALLED_APPS; see docs/python/django.md."""
+"""A backend for Django's tasks. Add "rowq.django" to INSTALLED_APPS; see docs/python/django.md."""
 
-from ._app import get_app
+from ._app import get_app, options, schedule
 from ._backend import Backend
 
-__all__ = ["Backend", "get_app"]
+__all__ = ["Backend", "get_app", "options", "schedule"]

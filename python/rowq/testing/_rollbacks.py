@@ -90,7 +90,7 @@ def _watch_django(connection: Any, seen: _WatchedConnection, stack: contextlib.E
         seen.note_statement(sql)
         return execute(sql, *rest)
 
-    def after(name: str, note: Callable[[], None]) -> None:
+    def after(name: str, note: Callable[[], object]) -> None:
         method = getattr(connection, name)
         stack.enter_context(mock.patch.object(connection, name, lambda: method() or note()))
 

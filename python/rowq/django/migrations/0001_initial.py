@@ -3,28 +3,25 @@
 from typing import Any
 
 from django.db import migrations
-from django.tasks import task_backends
 
-from rowq._app import new_engine
-from rowq.django import Backend
-from rowq.django._app import url_of
+import rowq
+from rowq.django._compat import task_backends
+from rowq.django._registry import is_rowq
+from rowq.django._urls import url_of
 
 
 def create_tables(_: object, editor: Any) -> None:
-    connection = editor.connection
-    configured = [one.options for one in task_backends.all() if isinstance(one, Backend)]
-    for options in configured or [{}]:  # the backend may be chosen later
-        if options.get("DATABASE", "default") != connection.alias:
-            continue
-        engine = new_engine(
-            options.get("URL") or url_of(connection), options.get("TABLE", "rowq_jobs")
-        )
-        if engine.url == "sqlite::memory:":
-            for statement in engine.creation_sql():
+    alias = editor.connection.alias
+    configured = [one.registry.connector for one in task_backends.all() if is_rowq(one)]
+    connectors = [one for one in configured if one.connection(None).alias == alias]
+    if not configured and alias == "default":  # the backend may be chosen later
+        connectors = [rowq.Connector(url_of(editor.connection))]
+    for connector in connectors:
+        if connector.url() == "sqlite::memory:":  # which only Django's connection can reach
+            for statement in connector.migration_sql():
                 editor.execute(statement, None)
         else:
-            engine.open(True)
-            engine.migrate()
+            connector.migrate()
 
 
 class Migration(migrations.Migration):  # type: ignore[misc]

@@ -1,12 +1,12 @@
 import argparse
 import os
 import sys
+from importlib.metadata import distribution
 from typing import Any
 
 from django.core.management.base import BaseCommand
 
-from rowq._commands import cli
-from rowq.django._app import app_of
+from rowq.django import get_app
 
 
 class Command(BaseCommand):  # type: ignore[misc]
@@ -18,7 +18,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         parser.add_argument("command", nargs=argparse.REMAINDER)
 
     def handle(self, **options: Any) -> None:
-        app = app_of(options["backend"])
-        os.environ["ROWQ_DB"] = app._url()  # other users can see a command line
-        sys.argv[1:] = ["--table", app._table, *options["command"]]
-        cli()
+        connector = get_app(options["backend"]).connector
+        os.environ["ROWQ_DB"] = connector.url()  # other users can see a command line
+        sys.argv[1:] = ["--table", connector.table, *options["command"]]
+        distribution("rowq").entry_points.select(group="console_scripts")["rowq"].load()()

@@ -1,0 +1,58 @@
+"""The options of a backend and of a single task, and what they mean to `App.task`."""
+
+import hashlib
+from collections.abc import Callable, Sequence
+from datetime import timedelta
+from typing import Any, Literal, TypedDict
+
+import rowq
+
+TASK_DEFAULTS = {"KEEP_RESULT", "MAX_ATTEMPTS", "BACKOFF", "TIMEOUT"}
+BACKEND_OPTIONS = {"DATABASE", "URL", "TABLE", "IMPORTS", *TASK_DEFAULTS}
+_UNIQUE_OPTIONS = {"unique_key", "on_conflict", "unique_window"}
+_MAX_KEY_BYTES = 255
+
+
+class Options(TypedDict, total=False):
+    max_attempts: int | Literal["unlimited"]
+    backoff: tuple[float | timedelta, float | timedelta]
+    retry_on: type[BaseException] | tuple[type[BaseException], ...]
+    timeout: float | timedelta | None
+    expires: float | timedelta
+    keep_result: bool | float | timedelta
+    aliases: Sequence[str]
+    unique_key: str | Callable[..., object]
+    on_conflict: Literal["keep", "replace", "follow"]
+    unique_window: float | timedelta
+
+
+def task_options(backend: dict[str, Any], own: Options) -> dict[str, Any]:
+    chosen = {name.lower(): backend[name] for name in backend.keys() & TASK_DEFAULTS}
+    chosen |= {name: value for name, value in own.items() if name not in _UNIQUE_OPTIONS}
+    # Django's backends do not retry. Unlike max_attempts=1, this lets a job survive a crash.
+    retry_on = () if chosen.get("max_attempts") is None else BaseException
+    return {"keep_result": True, "retry_on": retry_on} | chosen
+
+
+def unique_options(own: Options, kind: str, args: Any, kwargs: Any) -> rowq.PushOptions:
+    rule = own.get("unique_key")
+    if (value := rule(*args, **kwargs) if callable(rule) else rule) is None:
+        return {}
+    key = f"{kind}:{value}"  # in rowq, all kinds of a queue share their keys
+    if len(key.encode()) > _MAX_KEY_BYTES:
+        key = hashlib.sha256(key.encode()).hexdigest()
+    return {
+        "unique_key": key,
+        "on_conflict": own.get("on_conflict"),
+        "unique_window": own.get("unique_window"),
+    }
+
+
+def check_options(backend: dict[str, Any], own: Options) -> None:
+    """Raises `ConfigError`."""
+    for given, known in ((backend, BACKEND_OPTIONS), (own, set(Options.__annotations__))):
+        if unknown := given.keys() - known:
+            choices = ", ".join(sorted(known))
+            raise rowq.ConfigError(f"there is no option {min(unknown)}; choose from {choices}")
+    unique: Any = {name: value for name, value in own.items() if name in _UNIQUE_OPTIONS}
+    rowq.App().task(lambda: None, **task_options(backend, own)).using(**unique).prepare()

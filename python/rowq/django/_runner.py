@@ -1,0 +1,81 @@
+"""The function and the hooks with which rowq runs a Django task."""
+
+import os
+import socket
+from dataclasses import dataclass
+from typing import Any
+
+from asgiref.sync import sync_to_async
+
+import rowq
+
+from ._compat import HAS_METADATA, SUCCESSFUL, Status, base, normalize_json, signals, task_backends
+from ._records import FinalRecord, Record, now, read_committed, read_time, task_result
+
+
+@dataclass
+class Runner:
+    app: rowq.App
+    alias: str  # of the backend
+    task: Any  # as it was declared, perhaps for another backend
+
+    def run(self, **record: Any) -> FinalRecord:
+        started = self._start(record)
+        return _ended(record, started, self._call(started))
+
+    async def arun(self, **record: Any) -> FinalRecord:
+        started = await sync_to_async(self._start)(record)
+        return _ended(record, started, await self._call(started))
+
+    def announce_end(self, event: rowq.JobEvent) -> None:
+        """A hook, because a job may still die after its task has returned, or without raising."""
+        status = SUCCESSFUL if event.outcome == "succeeded" else Status.FAILED
+        if status == SUCCESSFUL and event.value:
+            record = event.value
+        elif stored := read_committed(self.app.job(event.id)):
+            record = stored[0]
+        else:
+            record = event.arguments | {"queue": event.queue, "attempts": event.attempt}
+            record.update(errors=[(event.error, "")] if event.error else [], finished_at=now())
+        sender, result = type(task_backends[self.alias]), self.result(event.id, record, status)
+        try:
+            if event.exception:
+                raise event.exception  # Django's receivers look for it in sys.exc_info()
+        except BaseException:
+            signals.task_finished.send_robust(sender, task_result=result)
+        else:
+            signals.task_finished.send_robust(sender, task_result=result)
+
+    def result(self, id: object, record: Record, status: Any) -> Any:
+        task = self.task.using(
+            backend=self.alias,
+            priority=record.get("priority"),
+            queue_name=self.valid_queue(record["queue"]),  # an operator may have moved the job
+            run_after=read_time(record.get("run_after")),
+        )
+        return task_result(task, id, record, status)
+
+    def valid_queue(self, wanted: str) -> str:
+        queues = task_backends[self.alias].queues
+        return wanted if wanted in queues else min(queues, default=wanted)
+
+    def _start(self, record: Record) -> Any:
+        job, time = rowq.current_job(), now()
+        record["started_at"] = time
+        if job.attempt > 1 and (earlier := read_committed(self.app.job(job.id))):
+            record |= earlier[0]
+        record.update(kind=job.kind, queue=job.queue, attempts=job.attempt, last_attempted_at=time)
+        record["worker"] = f"{socket.gethostname()}:{os.getpid()}"
+        started = self.result(job.id, record, Status.RUNNING)
+        signals.task_started.send(type(task_backends[self.alias]), task_result=started)
+        return started
+
+    def _call(self, started: Any) -> Any:
+        context = [base.TaskContext(task_result=started)] if self.task.takes_context else []
+        return self.task.func(*context, *started.args, **started.kwargs)
+
+
+def _ended(record: Record, started: Any, value: object) -> FinalRecord:
+    if HAS_METADATA:
+        record["metadata"] = normalize_json(started.metadata)
+    return FinalRecord(record | {"value": normalize_json(value), "finished_at": now()})

@@ -1,0 +1,107 @@
+"""The Django backend, in copies of the Django example."""
+
+import contextlib
+import shutil
+import sqlite3
+import uuid
+from pathlib import Path
+
+import pytest
+
+from conftest import SOON, command, mysql_arguments, on, postgres_arguments
+
+TESTS = Path(__file__).parent
+
+
+def django_database(server, url):
+    if server == "sqlite":
+        return {"ENGINE": "django.db.backends.sqlite3", "NAME": "odd %41? name.db"}
+    given = postgres_arguments(url) if server == "postgres" else mysql_arguments(url)
+    return {
+        "ENGINE": f"django.db.backends.{'postgresql' if server == 'postgres' else 'mysql'}",
+        "NAME": given.pop("dbname" if server == "postgres" else "database"),
+        **{key.upper(): given.pop(key) for key in ("user", "password", "host", "port")},
+        "OPTIONS": given,
+        "CONN_MAX_AGE": None,
+    }
+
+
+def configure(line):
+    with open("shop/settings.py", "a") as settings:
+        print(line, file=settings)
+
+
+def manage(*arguments, **options):
+    return command("python", "manage.py", *arguments, **options)
+
+
+def play(scenario):
+    migrate = "from django.core.management import call_command; call_command('migrate')"
+    manage("shell", "-c", f"{migrate}; import django_scenario; django_scenario.{scenario}()")
+
+
+@pytest.fixture(autouse=True)
+def project(server, url, monkeypatch):
+    monkeypatch.delenv("ROWQ_DB")
+    shutil.copytree(TESTS.with_name("examples") / "django_shop", ".", dirs_exist_ok=True)
+    for name in ("conftest.py", "django_cases.py", "django_scenario.py"):
+        shutil.copy(TESTS / name, ".")
+    if server == "mariadb":
+        configure("import pymysql; pymysql.install_as_MySQLdb()")
+    configure(f"DATABASES['default'] = DB = {django_database(server, url)}")
+
+
+@pytest.mark.parametrize(
+    ("server", "runner"),
+    [
+        ("sqlite", "pytest"),
+        ("postgres", "manage.py"),
+        pytest.param("sqlite", "manage.py", marks=pytest.mark.slow),
+        pytest.param("mysql", "manage.py", marks=pytest.mark.slow),
+        pytest.param("postgres", "manage.py --parallel=2", marks=pytest.mark.slow),
+        pytest.param("postgres", "pytest", marks=pytest.mark.slow),
+    ],
+)
+def test_the_tests_of_a_project(server, runner):
+    if server != "sqlite":
+        configure(f"DB.update(OPTIONS={{}}, TEST={{'NAME': 'rowq_test_{uuid.uuid4().hex}'}})")
+    if runner == "pytest":
+        files = ["shop/tests.py", "django_cases.py"]
+        assert "Error" not in command("pytest", "--ds=shop.settings", "--tb=short", *files)
+    else:
+        manage("test", "shop", "django_cases", *runner.split()[1:])
+
+
+@on()
+def test_a_worker(start):
+    configure("TASKS['default']['OPTIONS'] = {'IMPORTS': ['django_scenario']}")
+    manage("migrate")
+    worker = start("python", "manage.py", "rowq_worker", "--workers", 1, "--poll-interval", "50ms")
+    play("beside_a_worker_with_one_thread")
+    assert "DoesNotExist" in manage("rowq", "ls", "--state", "dead")
+    worker.terminate()
+    assert worker.wait(SOON) == 0
+
+
+def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():
+    play("contend_for_sqlite")
+
+
+@on("postgres")
+def test_a_pool_that_is_smaller_than_the_number_of_workers():
+    configure("DB['CONN_MAX_AGE'] = 0; DB['OPTIONS']['pool'] = {'timeout': 10}")
+    play("exceed_the_pool")
+
+
+def test_a_schedule_and_two_backends_with_their_own_attempts():
+    patient = {"OPTIONS": {"MAX_ATTEMPTS": 3, "BACKOFF": (0.01, 0.01)}}
+    configure(f"TASKS['patient'] = TASKS['default'] | {patient}")
+    play("use_two_backends")
+
+
+def test_the_migration_upgrades_an_older_database():
+    configure("DB['NAME'] = 'rowq.db'")
+    with contextlib.closing(sqlite3.connect("rowq.db")) as old:
+        old.executescript((TESTS.parents[1] / "tests/cli/data/version_0_10.sql").read_text())
+    manage("migrate", "rowq")
+    assert command("rowq", "history") == ""

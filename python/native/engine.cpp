@@ -15,7 +15,9 @@ bool can_finish_setup(Broker& broker, const AnyTable& table) try {
     if (!table.has(Role::unique_key) || !table.has(Role::partition_key) ||
         find_registration(broker, table.name()))
         return false;
-    migrate(broker, {.table = std::string(table.name())}); // MySQL has hidden the registration if this is denied
+    migrate(
+        broker, {.table = std::string(
+                     table.name())}); // MySQL has hidden the registration if this is denied
     return true;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied) throw;

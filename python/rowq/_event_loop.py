@@ -32,11 +32,11 @@ class _TrackingExecutor(ThreadPoolExecutor):
 
 
 class EventLoop:
-    """Uses `loop`, or else starts its own on first use. Thread safe."""
+    """Starts a loop of its own when it needs one and has been given none. Thread safe."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop | None, workers: int) -> None:
-        self._loop = loop
-        self._workers = workers
+    def __init__(self) -> None:
+        self.workers = 1  # how many jobs may be in `asyncio.to_thread` at once
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._starting = threading.Lock()
         self._own_thread: threading.Thread | None = None
         self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
@@ -44,6 +44,11 @@ class EventLoop:
         self._jobs: set[_native.Job] = set()  # includes those that have yet to start
         self._was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
+
+    def use(self, loop: asyncio.AbstractEventLoop | None) -> asyncio.AbstractEventLoop | None:
+        """Changes the loop while no job runs, and returns the previous one."""
+        previous, self._loop = self._loop, loop
+        return previous
 
     def wait_for(self, pending: Awaitable[object]) -> object:
         """Awaits on the loop, for another thread."""
@@ -120,7 +125,7 @@ class EventLoop:
         with self._starting:
             if self._loop is None:
                 loop = asyncio.new_event_loop()
-                loop.set_default_executor(_TrackingExecutor(max(32, self._workers)))
+                loop.set_default_executor(_TrackingExecutor(max(32, self.workers)))
                 self._own_thread, self._loop = spawn(_run_loop, loop), loop
             return self._loop
 

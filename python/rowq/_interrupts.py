@@ -39,7 +39,11 @@ class _Interrupted(Interrupted, _Unexpected):
 
 
 # A lost claim is left to the task, because a database outage would interrupt all tasks at once.
-_BY_CAUSE: dict[str, type[Interrupted]] = {"timed_out": _TimedOut, "cancelled": _Interrupted, "stopped": _Interrupted}
+_BY_CAUSE: dict[str, type[Interrupted]] = {
+    "timed_out": _TimedOut,
+    "cancelled": _Interrupted,
+    "stopped": _Interrupted,
+}
 
 
 def call_task(job: _native.Job, call: Callable[[bytes], R]) -> R:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 import traceback
-from collections.abc import Callable
 
 from . import _native
 from ._app import Handler
@@ -26,15 +25,12 @@ from ._hooks import HookRunner
 from ._replay import class_path, is_final
 from ._values import microseconds
 
-RAISED = "the task raised "  # begins a recorded error, before the class and the traceback
-
 
 class Outcomes:
-    """Thread safe. `on_error` sees each exception that fails an attempt."""
+    """Settles jobs, and keeps their values and exceptions for the hooks. Thread safe."""
 
-    def __init__(self, hooks: HookRunner, on_error: Callable[[BaseException], None] | None) -> None:
+    def __init__(self, hooks: HookRunner) -> None:
         self._hooks = hooks
-        self._on_error = on_error
         self._process = os.getpid()
 
     def ack(self, job: _native.Job, handler: Handler, value: object) -> None:
@@ -71,8 +67,6 @@ class Outcomes:
         try:
             error = _without_own_frames(error)
             trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
-            if self._on_error:
-                self._on_error(error)
             if not isinstance(error, RetryAfter):
                 event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
                 logger.error(
@@ -85,7 +79,7 @@ class Outcomes:
         except Exception:  # a faulty log handler must not cost the job its outcome
             sys.excepthook(*sys.exc_info())
         self._hooks.remember(job, None, error)
-        job.fail(f"{RAISED}{class_path(type(error))}", trace, dies, delay)
+        job.fail(f"the task raised {class_path(type(error))}", trace, dies, delay)
 
 
 def _deciding(error: BaseException) -> BaseException:

@@ -93,8 +93,7 @@ class Worker:
         self._is_unwanted = threading.Event()  # ends the wait for a connection
         self._lock = threading.Lock()  # guards the counts of threads
         self._threads = self._busy_threads = 0
-        self._given_loop: asyncio.AbstractEventLoop | None = None
-        self._on_error: Callable[[BaseException], None] | None = None
+        self._loop = EventLoop()
 
     def start(self) -> None:
         """Checks the table and starts the threads. Raises `ConfigError`, and as `App` does.
@@ -125,7 +124,7 @@ class Worker:
         self.stop()
 
     async def __aenter__(self) -> Self:
-        self._given_loop = asyncio.get_running_loop()
+        self._loop.use(asyncio.get_running_loop())
         try:
             await in_thread(self.start)
         finally:
@@ -142,14 +141,15 @@ class Worker:
         if not app._handlers:
             raise ConfigError("the app has no tasks: import the modules that declare them")
         self._plan = plan_for(app, options)
-        self._workers = self._plan.workers
+        if not app.connector.admits(self):
+            return self._ended.set()
+        self._workers = self._loop.workers = self._plan.workers
         options["stuck_after"] = microseconds(options["stuck_after"], "stuck_after")
         self._engine = self._when_server_has_room(control, app._client.engine)
         if self._engine.url.startswith("sqlite::memory:"):
             raise ConfigError("a worker cannot share an in-memory database: use a file")
-        self._loop = EventLoop(self._given_loop, self._workers)
         self._hooks = HookRunner(app._client, app._hooks, app.tasks, self._loop.wait_for)
-        self._runner = TaskRunner(app, self._loop, Outcomes(self._hooks, self._on_error))
+        self._runner = TaskRunner(app, self._loop, Outcomes(self._hooks))
         self._handlers, options["hooks"] = dict(app._handlers), self._hooks.watched
         if self._hooks.watched:
             task = Task(app._publisher, self._hooks.take_over, _native.hook_kind, Codec())
@@ -158,7 +158,7 @@ class Worker:
         schedules = list(app._schedules.values())
         try:
             for hook in app._start_hooks:
-                self._call_hook(hook)
+                self._call_worker_hook(hook)
             self._native = self._when_server_has_room(
                 control, lambda: _native.Worker(self._engine, self._plan, options, tasks, schedules)
             )
@@ -175,11 +175,11 @@ class Worker:
         spawn(self._tick)
         spawn(self._forward_log)
         if self._hooks.watched:
-            spawn(self._hooks.serve, self._native)
+            spawn(self._hooks.serve, self._native, self._call_hooks)
         if not options.get("uses_main_thread"):
             spawn(self._serve)
 
-    def _call_hook(self, hook: Callable[[], object]) -> None:
+    def _call_worker_hook(self, hook: Callable[[], object]) -> None:
         if inspect.isawaitable(pending := hook()):
             self._loop.wait_for(pending)
 
@@ -202,7 +202,7 @@ class Worker:
             self._native.watch(mode, control)
             for hook in reversed(self._app._stop_hooks):
                 try:
-                    self._call_hook(hook)
+                    self._call_worker_hook(hook)
                 except Exception:
                     logger.exception("an on_worker_stop hook has raised")
             self._loop.close()
@@ -210,6 +210,9 @@ class Worker:
         finally:
             _running.discard(self)
             self._ended.set()
+
+    def _call_hooks(self, deliver: Callable[[], None]) -> None:
+        deliver()
 
     def _forward_log(self) -> None:
         while not self._ended.wait(_TICK):
@@ -236,13 +239,16 @@ class Worker:
         if handler.is_async:
             self._pass_to_loop(job, handler)
         elif self._threads >= self._workers:
-            contextvars.Context().run(self._runner.run, job, handler)
+            contextvars.Context().run(self._run, job, handler)
         else:
             self._keep_a_thread_free()
-            contextvars.Context().run(self._runner.run, job, handler)
+            contextvars.Context().run(self._run, job, handler)
             with self._lock:
                 self._busy_threads -= 1
         return True
+
+    def _run(self, job: _native.Job, handler: Handler) -> None:
+        self._runner.run(job, handler)
 
     def _keep_a_thread_free(self) -> None:
         with self._lock, contextlib.suppress(RuntimeError):  # the system has no more threads

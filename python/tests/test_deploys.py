@@ -44,7 +44,11 @@ def roles(url, server):
     page = (Path(__file__).parents[2] / "docs/operate/privileges.md").read_text()
     prefix, apps, is_postgres = f"u{uuid.uuid4().hex[:12]}_", {}, server == "postgres"
     grants = re.findall(r"(?s)```sql\n(.*?);\n```", page)[0 if is_postgres else 1]
-    owner = psycopg.connect(url, autocommit=True) if is_postgres else pymysql.connect(**mysql_arguments(url))
+    owner = (
+        psycopg.connect(url, autocommit=True)
+        if is_postgres
+        else pymysql.connect(**mysql_arguments(url))
+    )
     with owner, contextlib.ExitStack() as cleanup:
         run = owner.cursor().execute
         for role in ("publisher", "worker", "operator", "viewer"):

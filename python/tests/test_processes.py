@@ -1,9 +1,9 @@
 """rowq-worker, and processes that fork, exit, hang, leak or are killed."""
 
+import contextlib
 import os
 import random
 import re
-import contextlib
 import resource
 import signal
 import socket

@@ -42,6 +42,7 @@ nav:
       - Tutorial: docs/python/tutorial.md
       - docs/python/workers.md
       - docs/python/django.md
+      - docs/python/testing.md
       - docs/python/arguments.md
       - docs/python/queues.md
       - docs/python/extending.md

@@ -94,7 +94,7 @@ def _deciding(error: BaseException) -> BaseException:
 
 
 def _without_own_frames(error: BaseException) -> BaseException:
-    frames = error.__traceback__
-    while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") == "rowq":
+    frames, own = error.__traceback__, ("rowq", "rowq.django")
+    while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") in own:
         frames = frames.tb_next
     return error.with_traceback(frames)

@@ -14,7 +14,7 @@ from shop.tasks import sign_up, task, welcome
 
 import rowq
 from conftest import SOON, command, drain, eventually
-from rowq.django import get_app, schedule
+from rowq.django import get_app, options, schedule
 from rowq.django._compat import TaskResultDoesNotExist
 
 SESSION_SQL = {
@@ -46,6 +46,14 @@ async def endless():
     await asyncio.Event().wait()
 
 
+@task
+@options(timeout=0.2)
+def time_out_in_a_transaction():
+    transaction.atomic().__enter__()  # as if the timeout had struck before the block began
+    while True:
+        User.objects.count()
+
+
 def finished(result):
     eventually(lambda: result.refresh() or result.is_finished)
     return result
@@ -71,6 +79,7 @@ def beside_a_worker_with_one_thread():
     assert result.enqueued_at < result.started_at < result.finished_at and result.attempts == 1
     assert welcome.get_result(result.id).args == result.args
 
+    assert "Timeout" in finished(time_out_in_a_transaction.enqueue()).errors[0].traceback
     failed = finished(welcome.enqueue(user_id=999))
     assert (failed.status, failed.attempts) == ("FAILED", 1)
     assert "in welcome" in failed.errors[0].traceback

@@ -82,6 +82,7 @@ class DjangoConnector(rowq.Connector):
         with self._pools.with_room_for_one_more(), contextlib.ExitStack() as stack:
             stack.callback(_in_task.reset, _in_task.set(True))
             stack.callback(close_old_connections)
+            stack.callback(_discard_open_transactions)
             reset_queries()
             close_old_connections()
             for connection in connections.all(initialized_only=True):
@@ -139,6 +140,14 @@ class _PoolSizes:
                     size,
                 )
         self._peak = size
+
+
+def _discard_open_transactions() -> None:
+    """A timeout can interrupt `atomic()` itself. Django would then never reconnect this thread."""
+    for connection in connections.all(initialized_only=True):
+        if connection.in_atomic_block:
+            del connections[connection.alias]
+            connection.close()
 
 
 def _make_sqlite_wait(connection: Any, **_: object) -> None:

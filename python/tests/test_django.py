@@ -51,11 +51,21 @@ def project(server, url, monkeypatch):
     configure(f"DATABASES['default'] = DB = {django_database(server, url)}")
 
 
+def name_the_test_database(server):
+    if server != "sqlite":
+        configure(f"DB.update(OPTIONS={{}}, TEST={{'NAME': 'rowq_test_{uuid.uuid4().hex}'}})")
+
+
+@on("postgres")
+def test_django_can_drop_the_test_database_of_the_example(server):
+    name_the_test_database(server)
+    manage("test", "shop")
+
+
 @pytest.mark.parametrize(
     ("server", "runner"),
     [
         ("sqlite", "pytest"),
-        ("postgres", "manage.py"),
         pytest.param("sqlite", "manage.py", marks=pytest.mark.slow),
         pytest.param("mysql", "manage.py", marks=pytest.mark.slow),
         pytest.param("postgres", "manage.py --parallel=2", marks=pytest.mark.slow),
@@ -63,8 +73,7 @@ def project(server, url, monkeypatch):
     ],
 )
 def test_the_tests_of_a_project(server, runner):
-    if server != "sqlite":
-        configure(f"DB.update(OPTIONS={{}}, TEST={{'NAME': 'rowq_test_{uuid.uuid4().hex}'}})")
+    name_the_test_database(server)
     if runner == "pytest":
         files = ["shop/tests.py", "django_cases.py"]
         assert "Error" not in command("pytest", "--ds=shop.settings", "--tb=short", *files)

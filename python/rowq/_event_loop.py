@@ -45,6 +45,10 @@ class EventLoop:
         self._was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
 
+    @property
+    def current(self) -> asyncio.AbstractEventLoop | None:
+        return self._loop
+
     def use(self, loop: asyncio.AbstractEventLoop | None) -> asyncio.AbstractEventLoop | None:
         """Changes the loop while no job runs, and returns the previous one."""
         previous, self._loop = self._loop, loop

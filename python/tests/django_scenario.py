@@ -50,8 +50,9 @@ async def endless():
 @options(timeout=0.2)
 def time_out_in_a_transaction():
     transaction.atomic().__enter__()  # as if the timeout had struck before the block began
-    while True:
-        User.objects.count()
+    cursor = connection.cursor()  # the traceback keeps it open
+    cursor.execute("SELECT * FROM auth_user")
+    threading.Event().wait()
 
 
 def finished(result):

@@ -147,6 +147,8 @@ def _discard_open_transactions() -> None:
     for connection in connections.all(initialized_only=True):
         if connection.in_atomic_block:
             del connections[connection.alias]
+            with contextlib.suppress(Exception):  # it may be broken or closed
+                connection.connection.rollback()  # SQLite does not close while a cursor is left
             connection.close()
 
 

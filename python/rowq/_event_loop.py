@@ -36,7 +36,7 @@ class EventLoop:
 
     def __init__(self) -> None:
         self.workers = 1  # how many jobs may be in `asyncio.to_thread` at once
-        self._loop: asyncio.AbstractEventLoop | None = None
+        self.current: asyncio.AbstractEventLoop | None = None  # assign it only while no job runs
         self._starting = threading.Lock()
         self._own_thread: threading.Thread | None = None
         self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
@@ -44,11 +44,6 @@ class EventLoop:
         self._jobs: set[_native.Job] = set()  # includes those that have yet to start
         self._was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
-
-    def use(self, loop: asyncio.AbstractEventLoop | None) -> asyncio.AbstractEventLoop | None:
-        """Changes the loop while no job runs, and returns the previous one."""
-        previous, self._loop = self._loop, loop
-        return previous
 
     def wait_for(self, pending: Awaitable[object]) -> object:
         """Awaits on the loop, for another thread."""
@@ -100,10 +95,10 @@ class EventLoop:
 
     def tick(self) -> None:
         """Call it regularly, to cancel coroutines and to notice that the loop is blocked."""
-        if self._loop and self._jobs:
+        if self.current and self._jobs:
             self._unanswered_ticks += 1
             with contextlib.suppress(RuntimeError):  # the application has closed its loop
-                self._loop.call_soon_threadsafe(self._cancel_interrupted)
+                self.current.call_soon_threadsafe(self._cancel_interrupted)
 
     def blockage(self) -> tuple[list[_native.Job], _native.Job | None]:
         """One coroutine that does not yield makes all others exceed their timeouts.
@@ -113,21 +108,21 @@ class EventLoop:
         jobs = self._jobs.copy() if self._unanswered_ticks > 2 else set()
         if not any(job.interruption == "timed_out" for job in jobs):
             return [], None
-        running = asyncio.current_task(self._loop)
+        running = asyncio.current_task(self.current)
         return list(jobs), self._coroutines.get(running) if running else None
 
     def close(self) -> None:
-        if self._loop and self._own_thread:
-            self._loop.call_soon_threadsafe(self._loop.stop)
+        if self.current and self._own_thread:
+            self.current.call_soon_threadsafe(self.current.stop)
             self._own_thread.join(1)
 
     def _started(self) -> asyncio.AbstractEventLoop:
         with self._starting:
-            if self._loop is None:
+            if self.current is None:
                 loop = asyncio.new_event_loop()
                 loop.set_default_executor(_TrackingExecutor(max(32, self.workers)))
-                self._own_thread, self._loop = spawn(_run_loop, loop), loop
-            return self._loop
+                self._own_thread, self.current = spawn(_run_loop, loop), loop
+            return self.current
 
     def _start_jobs(self, loop: asyncio.AbstractEventLoop) -> None:
         self._was_woken = False

@@ -124,7 +124,7 @@ class Worker:
         self.stop()
 
     async def __aenter__(self) -> Self:
-        self._loop.use(asyncio.get_running_loop())
+        self._loop.current = asyncio.get_running_loop()
         try:
             await in_thread(self.start)
         finally:

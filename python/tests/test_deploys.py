@@ -55,6 +55,9 @@ def roles(url, server):
             user, password = prefix + role, uuid.uuid4().hex
             run(f"CREATE USER {user} {'PASSWORD' if is_postgres else 'IDENTIFIED BY'} '{password}'")
             cleanup.callback(run, f"DROP OWNED BY {user}; " * is_postgres + f"DROP USER {user}")
+            if is_postgres:
+                schema = run("SELECT current_schema()").fetchone()[0]
+                run(f"GRANT USAGE ON SCHEMA {schema} TO {user}")
             address = f"{user}:{password}@{urlsplit(url).netloc.rpartition('@')[2]}"
             apps[role] = rowq.App(urlsplit(url)._replace(netloc=address).geturl())
             cleanup.callback(apps[role].close)

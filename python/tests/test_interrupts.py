@@ -122,7 +122,8 @@ def test_sleep_is_unchanged_for_a_task_in_time(app):
     @app.task(keep_result=True, max_attempts=1)
     def task():
         for invalid in (-1, "1", float("nan"), 10**400):
-            pytest.raises((ValueError, TypeError, OverflowError), sleep, invalid)
+            with pytest.raises((ValueError, TypeError, OverflowError)):
+                sleep(invalid)
         start = time.monotonic()
         sleep(0.15)
         return time.monotonic() - start

@@ -151,7 +151,7 @@ class TestQueue:
     def _loop_of_embedded_worker(self) -> asyncio.AbstractEventLoop | None:
         """The application's asynchronous connections work only on that loop."""
         workers = [*self._connector.idle_workers, *(_running - {self._worker})]
-        loops = [worker._loop for worker in workers if worker._app is self._app]
+        loops = [worker._loop.current for worker in workers if worker._app is self._app]
         return next((loop for loop in loops if loop and loop.is_running()), None)
 
     def _refuse_rolled_back(self, job: Delivery) -> contextlib.nullcontext[None]:

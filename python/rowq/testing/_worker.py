@@ -26,13 +26,13 @@ class InlineWorker(Worker):
     @contextlib.contextmanager
     def running_on(self, loop: asyncio.AbstractEventLoop | None) -> Iterator[None]:
         """Takes jobs only within this block, and runs coroutines on `loop` if there is one."""
-        own = self._loop.use(loop) if loop else None
+        own, self._loop.current = self._loop.current, loop or self._loop.current
         try:
             self._native.set_suspended(False) if self._process else self.start()
             yield
         finally:
             if loop:
-                self._loop.use(own)
+                self._loop.current = own
             if self._process:
                 self._native.set_suspended(True)
 

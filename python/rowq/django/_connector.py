@@ -82,7 +82,7 @@ class DjangoConnector(rowq.Connector):
         with self._pools.with_room_for_one_more(), contextlib.ExitStack() as stack:
             stack.callback(_in_task.reset, _in_task.set(True))
             stack.callback(close_old_connections)
-            stack.callback(_discard_open_transactions)
+            stack.push(_discard_unclean_connections)
             reset_queries()
             close_old_connections()
             for connection in connections.all(initialized_only=True):
@@ -142,10 +142,10 @@ class _PoolSizes:
         self._peak = size
 
 
-def _discard_open_transactions() -> None:
-    """A timeout can interrupt `atomic()` itself. Django would then never reconnect this thread."""
+def _discard_unclean_connections(_: object, raised: object, __: object) -> None:
+    """A timeout can interrupt a query or `atomic()` itself, from which Django does not recover."""
     for connection in connections.all(initialized_only=True):
-        if connection.in_atomic_block:
+        if connection.in_atomic_block or isinstance(raised, rowq.Interrupted):
             del connections[connection.alias]
             with contextlib.suppress(Exception):  # it may be broken or closed
                 connection.connection.rollback()  # SQLite does not close while a cursor is left

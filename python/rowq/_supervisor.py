@@ -71,6 +71,7 @@ class _Process:
     def __init__(self, launch: Launch, slot: int) -> None:
         self._channel, theirs = socket.socketpair()
         self._channel.setblocking(False)
+        theirs.setblocking(True)  # the app may have set a default timeout
         with theirs:
             self._child = launch(slot, theirs.fileno())
         self.pid = self._child.pid

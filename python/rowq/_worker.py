@@ -169,6 +169,9 @@ class Worker:
             forward_log(self._engine)
         self._process = os.getpid()
         _running.add(self)
+        if mode is _native.Mode.SUPERVISED:  # or a first job's crash would count as a failed start
+            with contextlib.suppress(OSError), open(control, "wb", closefd=False) as channel:
+                channel.write(self._native.status().encode())
         capture_task_logs()
         self._threads = 1
         spawn(self._watch, mode, control)

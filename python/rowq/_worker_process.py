@@ -33,6 +33,7 @@ class WorkerProcess:
         }
         self._wakeup, self._signals = socket.socketpair()
         self._wakeup.setblocking(False)
+        self._signals.setblocking(True)  # the app may have set a default timeout
 
     def status(self) -> Status:
         """May be called from any thread."""

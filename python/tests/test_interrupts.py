@@ -8,6 +8,7 @@ import socket
 import subprocess
 import threading
 import time
+import traceback
 from pathlib import Path
 from time import sleep
 
@@ -95,27 +96,30 @@ def test_a_cancellation_and_the_end_of_the_grace_period_interrupt_a_thread(app):
 
 @pytest.mark.parametrize("count", [100, pytest.param(3_000, marks=pytest.mark.slow)])
 def test_the_exception_reaches_neither_middleware_nor_the_next_job(app, count):
-    left, dead = [], []
+    left, dead, misplaced = [], [], []
 
     @app.run_middleware
     @contextlib.contextmanager
     def middleware(job):
         try:
             yield
+        except rowq.TimedOut:
+            if "in _boundary" not in (trace := traceback.format_exc()):
+                misplaced.append(trace)
         finally:
             sleep(0.02)
             left.append(job.id)
 
     @app.task(timeout=0.01, max_attempts=1)
     def late():
-        with socket.socket(type=socket.SOCK_DGRAM) as silent:
-            silent.settimeout(random.uniform(0.005, 0.1))
-            silent.recv(1)  # raises, which leaves rowq's exception pending
+        silent.settimeout(random.uniform(0.005, 0.1))
+        silent.recv(1)  # raises, which leaves rowq's exception pending
 
     healthy = app.task(lambda: sleep(0.01), max_attempts=1, on_death=dead.append)
     app.push_many([late.prepare(), healthy.prepare()] * count)
-    drain(app, workers=32)
-    assert (len(left), dead) == (2 * count, [])
+    with socket.socket(type=socket.SOCK_DGRAM) as silent:
+        drain(app, workers=32)
+    assert (len(left), dead, misplaced) == (2 * count, [], [])
 
 
 def test_sleep_is_unchanged_for_a_task_in_time(app):

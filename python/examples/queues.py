@@ -4,7 +4,7 @@ import rowq
 
 app = rowq.App()
 
-app.queue("payments", priority=-1, order="key")  # first, and in order for each partition key
+app.queue("payments", priority=-1)  # before all others
 app.queue("reports", keep_dead=timedelta(days=30))
 app.limit("reports", concurrency=2)
 app.limit("reports", rate="100/1m", per_partition_key=True)

@@ -9,15 +9,23 @@ namespace rowq::python {
 
 namespace {
 
+// A table enforces its order on all queues, so a new one gets the default only if none overrides it.
+std::optional<Ordering> order_of_new_table(const Config& config) {
+    const auto overrides = [&](const auto& entry) {
+        return entry.order && entry.order != config.defaults.order;
+    };
+    return std::ranges::any_of(config.subscriptions, overrides) ? std::nullopt
+                                                                : config.defaults.order;
+}
+
 // The registration comes last, so without it another process may be halfway through. A user who may
 // only push can neither tell nor help, and takes the table as it is.
 bool can_finish_setup(Broker& broker, const AnyTable& table) try {
     if (!table.has(Role::unique_key) || !table.has(Role::partition_key) ||
         find_registration(broker, table.name()))
         return false;
-    migrate(
-        broker, {.table = std::string(
-                     table.name())}); // MySQL has hidden the registration if this is denied
+    // If this is denied, MySQL has hidden the registration.
+    migrate(broker, {.table = std::string(table.name())});
     return true;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied) throw;
@@ -50,7 +58,9 @@ std::vector<LogBuffer::Line> LogBuffer::take() {
 }
 
 Engine::Engine(std::string url, const std::string& table, Config config, bool is_temporary)
-    : url_(std::move(url)), config_(std::move(config)), shape_{.name = table} {
+    : url_(std::move(url)),
+      config_(std::move(config)),
+      shape_{.name = table, .order = order_of_new_table(config_)} {
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();

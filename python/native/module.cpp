@@ -556,8 +556,12 @@ void define_options(nb::module_& module) {
         .def(nb::new_([](Text file, const nb::dict& options) {
             auto config = file.empty() ? Config() : read_config(file);
             config.set(read_options(options));
+            config.defaults.set(read_options(options));
             return config;
         }))
+        .def_prop_ro("order", [](Config& self) {
+            return self.defaults.order ? std::optional(to_string(*self.defaults.order)) : std::nullopt;
+        })
         .def("url", &Config::url)
         .def_prop_ro("table", [](Config& self) { return self.defaults.table; })
         .def("plan", &read_plan);

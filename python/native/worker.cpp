@@ -395,7 +395,11 @@ void Worker::abandon(bool python_can_run) {
 }
 
 void Worker::hand_over_notices() try {
-    engine_->push({notices_->close(), {}, {}});
+    auto jobs = notices_->close();
+    for (auto& job : jobs) {
+        if (groups_by_key(engine_->table().ordering())) job.options.partition_key = hook_kind;
+    }
+    engine_->push({std::move(jobs), {}, {}});
 } catch (const Error& error) {
     engine_->log->add(
         {LogLevel::error, std::string("some hooks will not be called: ") + error.what()});

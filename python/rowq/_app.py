@@ -76,9 +76,11 @@ class App:
 
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
       Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
-      A `Connector` replaces this and the next four arguments.
+      A `Connector` replaces this and the next five arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
+    - `order`: the [order](queues.md#run-jobs-in-order) of all queues, with which a missing table is
+      created. Default: that of the table, or else none.
     - `config`: a [configuration file](workers.md#the-configuration-file). Raises `ConfigError` if
       it is invalid.
     - `options`: the [options of connections](../interfaces/options.md#connections), such as
@@ -95,14 +97,17 @@ class App:
         db: str | Connector | None = None,
         *,
         table: str | None = None,
+        order: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
         codec: Codec | None = None,
         **options: Unpack[ConnectionOptions],
     ) -> None:
         if not isinstance(db, Connector):
-            db = Connector(db, table=table, config=config, create_tables=create_tables, **options)
-        elif table or config or options or not create_tables:
+            db = Connector(
+                db, table=table, order=order, config=config, create_tables=create_tables, **options
+            )
+        elif table or order or config or options or not create_tables:
             raise ConfigError("pass the table and the options of connections to the Connector")
         self._client = Client(db)
         self._publisher = Publisher(self._client, [note_pushes])

@@ -46,6 +46,7 @@ class Connector:
         db: str | None = None,
         *,
         table: str | None = None,
+        order: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
         **options: Unpack[ConnectionOptions],
@@ -53,7 +54,9 @@ class Connector:
         if not isinstance(db, str | None) or db == "" or not isinstance(table, str | None):
             raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
         reject_unknown("an app", options, ConnectionOptions)
-        self._config = _native.Config(os.path.abspath(config) if config else "", declared(options))
+        self._config = _native.Config(
+            os.path.abspath(config) if config else "", declared({**options, "order": order})
+        )
         self._db = _normalized(db or self._config.url())
         self.table = self._config.table if table is None else table
         self._create_tables = create_tables

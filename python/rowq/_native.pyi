@@ -50,6 +50,7 @@ class OptionType(enum.Enum):
 
 class Config:
     table: str
+    order: str | None
     def __init__(self, file: str, options: _Fields, /) -> None: ...
     def url(self) -> str: ...
     def plan(

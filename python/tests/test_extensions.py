@@ -206,5 +206,5 @@ def test_no_module_imports_itself_through_others():
 
 def test_integrations_import_only_public_modules():
     for name, imported in import_graph().items():
-        if name.startswith(("rowq.django", "rowq.opentelemetry")):
+        if name.startswith(("rowq.django", "rowq.opentelemetry", "rowq.alembic")):
             assert not [one for one in imported if one.startswith("rowq._")], name

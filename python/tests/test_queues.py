@@ -1,8 +1,6 @@
 """Queues and limits that Python declares, and actions on many jobs."""
 
-import collections
 import runpy
-import time
 from pathlib import Path
 
 import pytest
@@ -11,12 +9,11 @@ import rowq
 from conftest import command, drain, eventually, on
 
 
-def test_priority_order_and_limits(url):
+def test_priority_and_limits(url):
     app, runs = runpy.run_path(Path(__file__).parents[1] / "examples/queues.py")["app"], []
 
-    @app.task(backoff=(0.1, 0.1))
+    @app.task
     def note(name):
-        assert name != "first" or rowq.current_job().attempt == 2
         runs.append(name)
 
     names = ["default", "reports", "payments"] * 20
@@ -24,9 +21,23 @@ def test_priority_order_and_limits(url):
     drain(app, workers=1)
     assert runs[:20] == ["payments"] * 20
     assert "100/" in command("rowq", "limit", "ls")
-    app.push_many(map(note.using(queue="payments", partition_key=1).prepare, ["first", "second"]))
-    drain(app)
-    assert runs[60:] == ["first", "second"]
+
+
+@pytest.mark.parametrize("how", ["key", "test queue", "queue"])
+def test_order(url, how, rowq_queue):
+    app, runs = rowq.App(order=None if how == "queue" else "key"), []
+    if how == "queue":
+        app.queue("default", order="queue")
+
+    @app.task(backoff=(0.1, 0.1))
+    def note(name):
+        assert name != "first" or rowq.current_job().attempt == 2
+        runs.append(name)
+
+    queue = how == "test queue" and rowq_queue(app)
+    app.push_many(map(note.using(partition_key=1).prepare, ["first", "second"]))
+    queue.run(raise_errors=False) if queue else drain(app)
+    assert runs == ["first", "second"]
 
 
 def test_weights(app):
@@ -36,11 +47,10 @@ def test_weights(app):
     @app.task
     def note():
         runs.append(rowq.current_job().queue)
-        time.sleep(0.002)
 
-    app.push_many(note.using(queue=name).prepare() for name in ["heavy", "default"] * 200)
-    drain(app, workers=1)
-    assert 125 < collections.Counter(runs[:200])["heavy"] < 175
+    app.push_many(note.using(queue=name).prepare() for name in ["heavy", "default"] * 60)
+    drain(app, workers=1, max_in_flight=2)  # prefetching would make the turns longer
+    assert 38 <= runs[:60].count("heavy") <= 52
 
 
 def test_retention(app):

@@ -26,8 +26,9 @@ def get_app(backend: str = "default") -> rowq.App:
 def options(**chosen: Unpack[Options]) -> Callable[[T], T]:
     """Gives a task options that override the backend's. Put it above or below `@task`.
 
-    They are as for `App.task` and `Task.using`, but `unique_key` concerns this task alone, and may
-    be a function of its arguments. If that returns None, the job has no key. Raises `ConfigError`.
+    They are as for `App.task` and `Task.using`, but `unique_key` concerns this task alone. It and
+    `partition_key` may be functions of the arguments, which return None for no key.
+    Raises `ConfigError`.
     """
     check_options({}, chosen)
 

@@ -7,7 +7,7 @@ import rowq
 
 from ._checks import problems_of
 from ._compat import BaseTaskBackend, Status, TaskResultDoesNotExist, signals
-from ._options import unique_options
+from ._options import key_options
 from ._records import call_record, now, read_committed, read_uncommitted, task_result
 from ._registry import own_options, registry_of
 
@@ -36,8 +36,8 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
     def enqueue(self, task: Any, args: Any, kwargs: Any) -> Any:
         own = self._rowq_task(task)
         record = call_record(task, args, kwargs) | {"enqueued_at": now()}
-        unique = unique_options(own_options.get(task.module_path, {}), own.kind, args, kwargs)
-        job = own.using(**unique).push(**record)
+        keys = key_options(own_options.get(task.module_path, {}), own.kind, args, kwargs)
+        job = own.using(**keys).push(**record)
         result = task_result(task, job.id, record, Status.READY)
         if job.outcome != "duplicate":
             signals.task_enqueued.send(type(self), task_result=result)

@@ -38,7 +38,9 @@ class DjangoConnector(rowq.Connector):
         self._import_tasks = import_tasks
         self._lent: list[Any] = []  # the connections of a test that is running jobs
         self._pools = _PoolSizes()
-        super().__init__(table=table_in(self.options)[1], create_tables=False)
+        super().__init__(
+            table=table_in(self.options)[1], order=self.options.get("ORDER"), create_tables=False
+        )
 
     @property
     def options(self) -> dict[str, Any]:

@@ -8,8 +8,8 @@ from typing import Any, Literal, TypedDict
 import rowq
 
 TASK_DEFAULTS = {"KEEP_RESULT", "MAX_ATTEMPTS", "BACKOFF", "TIMEOUT"}
-BACKEND_OPTIONS = {"DATABASE", "URL", "TABLE", "IMPORTS", *TASK_DEFAULTS}
-_UNIQUE_OPTIONS = {"unique_key", "on_conflict", "unique_window"}
+BACKEND_OPTIONS = {"DATABASE", "URL", "TABLE", "ORDER", "IMPORTS", *TASK_DEFAULTS}
+_KEY_OPTIONS = {"partition_key", "unique_key", "on_conflict", "unique_window"}
 _MAX_KEY_BYTES = 255
 
 
@@ -21,6 +21,7 @@ class Options(TypedDict, total=False):
     expires: float | timedelta
     keep_result: bool | float | timedelta
     aliases: Sequence[str]
+    partition_key: str | Callable[..., object]
     unique_key: str | Callable[..., object]
     on_conflict: Literal["keep", "replace", "follow"]
     unique_window: float | timedelta
@@ -28,20 +29,24 @@ class Options(TypedDict, total=False):
 
 def task_options(backend: dict[str, Any], own: Options) -> dict[str, Any]:
     chosen = {name.lower(): backend[name] for name in backend.keys() & TASK_DEFAULTS}
-    chosen |= {name: value for name, value in own.items() if name not in _UNIQUE_OPTIONS}
+    chosen |= {name: value for name, value in own.items() if name not in _KEY_OPTIONS}
     # Django's backends do not retry. Unlike max_attempts=1, this lets a job survive a crash.
     retry_on = () if chosen.get("max_attempts") is None else BaseException
     return {"keep_result": True, "retry_on": retry_on} | chosen
 
 
-def unique_options(own: Options, kind: str, args: Any, kwargs: Any) -> rowq.PushOptions:
-    rule = own.get("unique_key")
-    if (value := rule(*args, **kwargs) if callable(rule) else rule) is None:
-        return {}
+def key_options(own: Options, kind: str, args: Any, kwargs: Any) -> rowq.PushOptions:
+    def key_by(rule: object) -> str | None:
+        key = rule(*args, **kwargs) if callable(rule) else rule
+        return None if key is None else str(key)
+
+    options: rowq.PushOptions = {"partition_key": key_by(own.get("partition_key"))}
+    if (value := key_by(own.get("unique_key"))) is None:
+        return options
     key = f"{kind}:{value}"  # in rowq, all kinds of a queue share their keys
     if len(key.encode()) > _MAX_KEY_BYTES:
         key = hashlib.sha256(key.encode()).hexdigest()
-    return {
+    return options | {
         "unique_key": key,
         "on_conflict": own.get("on_conflict"),
         "unique_window": own.get("unique_window"),
@@ -54,5 +59,5 @@ def check_options(backend: dict[str, Any], own: Options) -> None:
         if unknown := given.keys() - known:
             choices = ", ".join(sorted(known))
             raise rowq.ConfigError(f"there is no option {min(unknown)}; choose from {choices}")
-    unique: Any = {name: value for name, value in own.items() if name in _UNIQUE_OPTIONS}
+    unique: Any = {name: value for name, value in own.items() if name in _KEY_OPTIONS}
     rowq.App().task(lambda: None, **task_options(backend, own)).using(**unique).prepare()

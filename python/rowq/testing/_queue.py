@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from .._annotations import signature_of
 from .._app import App
-from .._connector import new_engine
+from .._connector import Connector, new_engine
 from .._delivery import Delivery
 from .._errors import ConfigError, DeadLetter, RetryAfter
 from .._hooks import JobEvent
@@ -37,7 +37,8 @@ class TestQueue:
     def __init__(self, app: App, db: str = "sqlite:", *, queues: tuple[str, ...] = ()) -> None:
         self._app = app
         self._queues = set(queues)
-        self._engine = new_engine(db, "rowq_jobs", is_temporary=True)
+        config = Connector(order=app.connector._config.order)._config
+        self._engine = new_engine(db, "rowq_jobs", is_temporary=True, config=config)
         self._engine.open(True)
         self._worker: InlineWorker | None = None
         self._errors: list[BaseException] = []

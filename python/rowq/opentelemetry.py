@@ -58,7 +58,7 @@ def _attributes(operation: str, queue: str) -> dict[str, Any]:
 
 
 def _run_span(tracer: trace.Tracer, job: Delivery) -> contextlib.AbstractContextManager[trace.Span]:
-    own = {
+    own: dict[str, Any] = {
         "messaging.message.id": str(job.id),
         "messaging.rowq.kind": job.kind,
         "messaging.rowq.attempt": job.attempt,

@@ -104,7 +104,7 @@ def test_the_exception_reaches_neither_middleware_nor_the_next_job(app, count):
         try:
             yield
         except rowq.TimedOut:
-            if "in _boundary" not in (trace := traceback.format_exc()):
+            if "in _boundary" not in (trace := traceback.format_exc(chain=False)):
                 misplaced.append(trace)
         finally:
             sleep(0.02)

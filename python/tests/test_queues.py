@@ -20,7 +20,7 @@ def test_priority_and_limits(url):
     app.push_many(note.using(queue=name).prepare(name) for name in names)
     drain(app, workers=1)
     assert runs[:20] == ["payments"] * 20
-    assert "100/" in command("rowq", "limit", "ls")
+    assert "100/" in command("rowq", "limit")
 
 
 @pytest.mark.parametrize("how", ["key", "test queue", "queue"])
@@ -49,7 +49,7 @@ def test_weights(app):
         runs.append(rowq.current_job().queue)
 
     app.push_many(note.using(queue=name).prepare() for name in ["heavy", "default"] * 60)
-    drain(app, workers=1, max_in_flight=2)  # prefetching would make the turns longer
+    drain(app, workers=1, max_attempts=1)  # no prefetching, which would make the turns longer
     assert 38 <= runs[:60].count("heavy") <= 52
 
 

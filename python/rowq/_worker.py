@@ -65,6 +65,7 @@ def plan_for(app: App, options: dict[str, Any]) -> _native.WorkerPlan:
     if isinstance(names, str):
         raise ConfigError(f'queues must be a list, such as ["{names}"]')
     queues = [app._queue_options.get(name, {}) | {"name": name} for name in names]
+    queues.sort(key=lambda one: one.get("priority", 0))  # the first to ask gets the first workers
     limits = list(app._limits.values())
     return app.connector._config.plan(app.connector.table, queues, limits, declared(options))
 

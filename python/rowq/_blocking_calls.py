@@ -6,6 +6,7 @@ extension. A call that is not recognised goes on, and `--stuck-after` applies.
 """
 
 import contextlib
+import functools
 import itertools
 import os
 import signal
@@ -15,6 +16,7 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable
+from concurrent.futures import Future
 from pathlib import Path
 from types import FrameType
 
@@ -35,6 +37,30 @@ def end_blocking_call(thread: int, frame: FrameType) -> None:
             _if_still_in(
                 thread, frame, lambda: socket.socket.shutdown(connection, socket.SHUT_RDWR)
             )
+
+
+def awaited_work(innermost: FrameType) -> list[Callable[[], object]]:
+    """Returns calls that wait for the threads and futures for which this stack is waiting."""
+    waits: list[Callable[[], object]] = []
+    for frame, _ in traceback.walk_stack(innermost):
+        if module_of(frame) not in ("threading", "concurrent.futures._base"):
+            break
+        names = frame.f_locals
+        for one in (names.get("self"), *_as_list(names.get("fs"))):
+            if isinstance(one, Future):
+                waits.append(functools.partial(_cancel_or_wait, one))
+            elif isinstance(one, threading.Thread) and frame.f_code.co_name == "join":
+                waits.append(one.join)
+    return waits
+
+
+def _as_list(futures: object) -> list[object]:
+    return list(futures) if isinstance(futures, (list, set)) else []
+
+
+def _cancel_or_wait(future: Future[object]) -> None:
+    if not future.cancel():
+        future.exception()
 
 
 def kill_awaited_process(innermost: FrameType) -> None:

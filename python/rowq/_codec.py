@@ -9,19 +9,15 @@ import contextlib
 import dataclasses
 import functools
 import json
-import typing
 from collections import abc
 from datetime import datetime
 from enum import Enum
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any
 
-from ._annotations import UNANNOTATED
+from ._adapters import Unsupported, adapter_for, admits_text
 from ._errors import EncodeError
 from ._values import encode
-
-_SEQUENCES = (abc.Iterable, abc.Collection)  # pydantic would make an iterator of one, or refuse
-_JSON_TYPES = (UNANNOTATED, Any, object, NoneType, bool, int, float, str, list, dict)
 
 
 class Codec:
@@ -34,7 +30,13 @@ class Codec:
 
     def encode(self, value: Any, annotation: Any) -> Any:
         """Returns what `json.dumps` accepts. Raises `ValueError` if the value would not survive."""
-        if value is None or (adapter := _adapter_for(annotation)) is None:
+        if value is None or (adapter := adapter_for(annotation)) is None:
+            return value
+        if isinstance(adapter, Unsupported):
+            if not _is_plain(value):
+                raise ValueError(
+                    f"{adapter.reason}; see the page on typed arguments, or pass an id"
+                )
             return value
         with _without_input_in_errors():
             wanted = adapter.validate_python(value)
@@ -43,6 +45,8 @@ class Codec:
             )
             for by_alias in (True, False):
                 data = dump(by_alias=by_alias)
+                if isinstance(data, str) and admits_text(annotation):
+                    return data
                 _omit_unset_nulls(data, dump(by_alias=by_alias, exclude_unset=True))
                 with contextlib.suppress(ValueError):
                     if _is_same(wanted, adapter.validate_json(json.dumps(data))):
@@ -54,7 +58,8 @@ class Codec:
 
     def decode(self, data: Any, annotation: Any) -> Any:
         """Undoes `encode`. The data is untrusted. Raises `ValueError` if it does not fit."""
-        if data is None or (adapter := _adapter_for(annotation)) is None:
+        adapter = adapter_for(annotation)
+        if data is None or adapter is None or isinstance(adapter, Unsupported):
             return data
         with _without_input_in_errors():
             return adapter.validate_json(json.dumps(data))
@@ -82,45 +87,6 @@ class ResultType:
         return data
 
 
-def _adapter_for(annotation: Any) -> Any:
-    """Returns None if JSON has the type, or if pydantic does not know it."""
-    try:
-        return _cached_adapter(annotation)
-    except TypeError:  # it is not hashable
-        return _cached_adapter.__wrapped__(annotation)
-
-
-@functools.lru_cache(maxsize=4096)
-def _cached_adapter(annotation: Any) -> Any:
-    if _is_json(annotation):
-        return None
-    import pydantic
-
-    try:
-        adapter = pydantic.TypeAdapter(_with_lists(annotation))
-        with contextlib.suppress(ValueError):  # an undefined name in a class shows only on use
-            adapter.validate_json("")
-    except (pydantic.PydanticUserError, NameError):
-        return None
-    return adapter
-
-
-def _with_lists(annotation: Any) -> Any:
-    origin, members = typing.get_origin(annotation), typing.get_args(annotation)
-    if origin in (typing.Union, UnionType):
-        return typing.Union[tuple(map(_with_lists, members))]  # noqa: UP007
-    return list.__class_getitem__(members) if origin in _SEQUENCES else annotation
-
-
-def _is_json(annotation: Any) -> bool:
-    origin, members = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
-    if origin in (dict, abc.Mapping):
-        return not members or (members[0] in (str, Any) and _is_json(members[1]))
-    if origin in (list, abc.Sequence, *_SEQUENCES, typing.Union, UnionType):
-        return all(map(_is_json, members))
-    return annotation in _JSON_TYPES
-
-
 @contextlib.contextmanager
 def _without_input_in_errors() -> abc.Iterator[None]:
     import pydantic
@@ -130,6 +96,12 @@ def _without_input_in_errors() -> abc.Iterator[None]:
     except pydantic.ValidationError as error:
         first = error.errors()[0]
         raise ValueError(": ".join([*map(str, first["loc"]), first["msg"]])) from None
+
+
+def _is_plain(value: object) -> bool:
+    if isinstance(value, (list, tuple, dict)):
+        return all(map(_is_plain, value.values() if isinstance(value, dict) else value))
+    return isinstance(value, (str, int, float, NoneType)) and not isinstance(value, Enum)
 
 
 def _omit_unset_nulls(data: Any, set_fields: Any) -> None:
@@ -163,4 +135,5 @@ def _is_same(sent: Any, received: Any) -> bool:
 def _field_names(value: object) -> abc.Iterable[str] | None:
     if dataclasses.is_dataclass(value):
         return [one.name for one in dataclasses.fields(value)]
-    return getattr(type(value), "model_fields", None)
+    fields = getattr(type(value), "model_fields", None)
+    return None if fields is None else [*fields, "model_extra"]

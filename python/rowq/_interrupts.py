@@ -16,12 +16,13 @@ from types import FrameType
 from typing import Any, TypeVar
 
 from . import _native
-from ._blocking_calls import end_blocking_call, kill_awaited_process, module_of
+from ._blocking_calls import awaited_work, end_blocking_call, kill_awaited_process, module_of
 from ._errors import Interrupted, TimedOut
 
 R = TypeVar("R")
 
 _jobs: dict[int, _native.Job] = {}  # those whose functions are running, by thread
+_awaited: dict[int, list[Callable[[], object]]] = {}  # what a thread was waiting for
 _signalled_threads: set[int] = set()  # the main thread, once it has the signal handler
 os.register_at_fork(after_in_child=_jobs.clear)
 
@@ -55,6 +56,8 @@ def call_task(job: _native.Job, call: Callable[[bytes], R]) -> R:
         return interruptibly(call, job.payload)
     finally:
         _jobs.pop(thread, None)
+        for wait in _awaited.pop(thread, ()):  # the next attempt must not run beside that work
+            wait()
 
 
 def interruptibly(function: Callable[..., R], /, *args: Any, **kwargs: Any) -> R:
@@ -91,9 +94,13 @@ def interrupt_threads() -> None:
         if thread in _signalled_threads or not (error := _due_error(job)):
             continue
         frame = sys._current_frames().get(thread)
-        is_safe = frame and _jobs.get(thread) is job and _may_raise_in(frame)
-        if frame and is_safe and job.raise_in_thread(thread, frame, error):
+        if not (frame and _jobs.get(thread) is job and _may_raise_in(frame)):
+            continue
+        _awaited[thread] = awaited_work(frame)
+        if job.raise_in_thread(thread, frame, error):
             end_blocking_call(thread, frame)
+        else:
+            _awaited.pop(thread, None)
 
 
 def handle_interrupt_signal() -> None:
@@ -106,6 +113,7 @@ def _on_signal(number: int, frame: FrameType | None) -> None:
     job = _jobs.get(threading.get_ident())
     if job and frame and _may_raise_in(frame) and (error := _due_error(job)):
         job.note_interrupted()
+        _awaited[threading.get_ident()] = awaited_work(frame)
         kill_awaited_process(frame)
         raise error
 
@@ -115,8 +123,13 @@ def _due_error(job: _native.Job) -> type[Interrupted] | None:
 
 
 def _may_raise_in(frame: FrameType) -> bool:
-    """`logging` could be left with a lock that all tasks need."""
-    return module_of(frame) != "logging" and _is_in_task(frame)
+    """`logging` could be left with a lock that all tasks need.
+
+    The coroutine of `async_to_sync` would go on unseen, and may need this thread.
+    """
+    callers = (module_of(one) for one, _ in traceback.walk_stack(frame))
+    waiter = next((one for one in callers if one not in ("threading", "queue")), "")
+    return waiter not in ("logging", "asgiref.current_thread_executor") and _is_in_task(frame)
 
 
 def _is_in_task(innermost: FrameType) -> bool:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
@@ -43,6 +43,14 @@ class Patch(pydantic.BaseModel):
     last_name: str | None = None
 
 
+class Webhook(TypedDict):
+    colour: Colour
+
+
+class Open(pydantic.BaseModel, extra="allow"):
+    pass
+
+
 def echo_task(app, annotation):
     def echo(value):
         return value
@@ -64,12 +72,20 @@ def test_values_arrive_and_return_with_their_types(app):
         (Iterable[UUID] | None, [ID]),
         (Sequence[Patch], [Patch(firstName="Ada")]),
         (UUID, None),
+        (list[Webhook], [{"colour": Colour.RED, "undeclared": 1}]),
+        (tuple[float, ...], (1, 2.0)),
+        (list[UUID | Point | str | None], [str(ID), Point(1), None]),
+        (dict[float, date], {1.5: date.min}),
     ]
     jobs = [echo_task(app, annotation).push(value) for annotation, value in cases]
     assert jobs[0].show().arguments == {"value": str(ID)}
     drain(app)
     assert [repr(job.result()) for job in jobs] == [repr(value) for _, value in cases]
     assert app.tasks["0"].job(jobs[0].id).result() == ID
+
+
+def test_a_union_with_str_arrives_as_text(app):
+    assert echo_task(app, Path | str | None).prepare(Path("a")).arguments == {"value": "a"}
 
 
 def test_a_repeated_hour_and_unset_fields_survive(app):
@@ -87,6 +103,8 @@ def test_a_repeated_hour_and_unset_fields_survive(app):
         (pydantic.SecretStr, pydantic.SecretStr("hunter2")),
         (dict[int, Any], {1: ID}),
         (Any, ID),
+        (Open, Open(id=ID)),
+        (Colour | rowq.Codec, Colour.RED),
         ("Undefined", Colour.RED),
         (rowq.Codec, rowq.Codec()),
     ],

@@ -1,5 +1,6 @@
 """A `def` that has to stop gets an exception: once, in its own code, and also while it waits."""
 
+import asyncio
 import contextlib
 import logging
 import queue
@@ -9,11 +10,13 @@ import subprocess
 import threading
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from time import sleep
 
 import psycopg
 import pytest
+from asgiref.sync import async_to_sync
 
 import rowq
 from conftest import SOON, drain, eventually, is_gone, on
@@ -135,3 +138,29 @@ def test_sleep_is_unchanged_for_a_task_in_time(app):
     job = task.push()
     drain(app)
     assert job.result(0) >= 0.15
+
+
+@pytest.mark.parametrize("how", ["future", "map", "async_to_sync"])
+def test_a_retry_does_not_run_beside_the_work_that_its_task_waited_for(app, how):
+    events, retried = [], threading.Event()
+
+    def work(job):
+        eventually(lambda: job.stop_requested)
+        retried.wait(1)  # the time in which a wrong retry would start
+        events.append("ended")
+
+    @app.task(timeout=0.1, backoff=(0, 0))
+    def delegate():
+        if (job := rowq.current_job()).attempt > 1:
+            events.append("retried")
+            return retried.set()
+        if how == "async_to_sync":
+            async_to_sync(asyncio.to_thread)(work, job)
+        else:
+            pool.submit(work, job).result() if how == "future" else list(pool.map(work, [job]))
+        raise TimeoutError
+
+    delegate.push()
+    with ThreadPoolExecutor() as pool:
+        drain(app)
+    assert events[:2] == ["ended", "retried"]

@@ -160,6 +160,7 @@ def test_coroutines_run_on_the_loop_of_the_application(app, rowq_queue):
 
 @on("postgres")
 def test_a_task_uses_the_asynchronous_connection_of_a_fastapi_app(app, url, rowq_queue):
+    pytest.importorskip("asyncpg")
     queue = rowq_queue(app)
 
     @contextlib.asynccontextmanager

@@ -8,7 +8,6 @@ import sqlite3
 import threading
 from datetime import UTC, datetime, timedelta
 
-import asyncpg
 import psycopg
 import psycopg2.extras
 import pymysql
@@ -44,6 +43,7 @@ def connect_arguments(url, driver):
         return mysql_arguments(url) | {"charset": "utf8mb4"}
     arguments = postgres_arguments(url)
     if "asyncpg" in driver:
+        pytest.importorskip("asyncpg")
         arguments["database"] = arguments.pop("dbname")
         arguments["server_settings"] = {"options": arguments.pop("options")}
     return arguments
@@ -73,7 +73,7 @@ async def connected(url, driver, autocommit=False):
         connection = psycopg2.connect(url, cursor_factory=psycopg2.extras.RealDictCursor)
         connection.autocommit = autocommit
     elif driver == "asyncpg":
-        connection = await asyncpg.connect(**arguments)
+        connection = await pytest.importorskip("asyncpg").connect(**arguments)
         await connection.set_type_codec(
             "jsonb", schema="pg_catalog", encoder=json.dumps, decoder=json.loads
         )

@@ -197,6 +197,10 @@ class App:
         if (priority, weight) != (0, 1):
             own.update(priority=priority, weight=weight)
 
+    def has_queue_option(self, queue: str, option: str) -> bool:
+        """Whether `App.queue` has set this option, so that a framework's default must give way."""
+        return option in self._queue_options.get(queue, {}).get("options", ())
+
     def limit(
         self,
         queue: str = "default",
@@ -274,7 +278,7 @@ class App:
     @property
     def jobs(self) -> Jobs:
         """Lists, cancels and redrives jobs: `app.jobs.redrive(kind=send_mail)`."""
-        return Jobs(self._client)
+        return Jobs(self._client, self.tasks)
 
     @property
     def history(self) -> History:

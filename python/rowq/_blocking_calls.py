@@ -31,6 +31,8 @@ def end_blocking_call(thread: int, frame: FrameType) -> None:
         owner = frame.f_locals.get("self")
         if frame.f_code is threading.Condition.wait.__code__:  # also events, queues and futures
             frame.f_locals["waiter"].release()
+        elif frame.f_back and module_of(frame.f_back) == "asyncio.base_events":
+            frame.f_back.f_locals["self"].call_soon_threadsafe(lambda: None)
         elif (module_of(frame), frame.f_code.co_name) == ("psycopg.connection", "wait"):
             _if_still_in(thread, frame, frame.f_locals["self"].cancel)
         elif isinstance(connection := getattr(owner, "_sock", owner), socket.socket):

@@ -25,6 +25,7 @@ class JobEvent:
     - `outcome`: "succeeded", "failed" if the job will be retried, "dead" or "expired".
     - `arguments`: by name. Empty if they cannot be decoded, or the job's row is gone.
     - `value`, `exception`: what the task has returned or raised, if it did so in this process.
+      A timeout is a `TimeoutError`.
     - `error`: describes any failure, also a crash.
     """
 
@@ -105,17 +106,19 @@ class HookRunner:
         for hook in self._hooks_of(task):
             if notice["outcome"] not in hook.outcomes:
                 continue
-            with self._client.connector.around_hook():
-                arguments = {}
-                with contextlib.suppress(Exception):
-                    arguments = task._signature.arguments_of(payload)
-                self._call(
-                    hook, JobEvent(**notice, arguments=arguments, value=value, exception=exception)
-                )
+            try:
+                with self._client.connector.around_hook():
+                    arguments = _arguments_if_valid(task, payload)
+                    event = JobEvent(
+                        **notice, arguments=arguments, value=value, exception=exception
+                    )
+                    if inspect.isawaitable(pending := hook.function(event)):
+                        self._wait_for(pending)
+            except Exception:
+                logger.exception("a hook for job %s (%s) has raised", notice["id"], task.kind)
 
-    def _call(self, hook: DeclaredHook, event: JobEvent) -> None:
-        try:
-            if inspect.isawaitable(pending := hook.function(event)):
-                self._wait_for(pending)
-        except Exception:
-            logger.exception("a hook for job %s (%s) has raised", event.id, event.kind)
+
+def _arguments_if_valid(task: Task[..., Any], payload: bytes) -> dict[str, Any]:
+    with contextlib.suppress(Exception):
+        return task._signature.arguments_of(payload)
+    return {}

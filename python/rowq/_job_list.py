@@ -1,5 +1,6 @@
 """Lists the jobs in the table, and changes many at once."""
 
+import builtins
 from collections.abc import Iterable
 from typing import Any, TypedDict, Unpack
 
@@ -7,7 +8,7 @@ from ._connector import Client
 from ._errors import ConfigError
 from ._jobs import Job, JobInfo, ids_of, read_info
 from ._options import reject_unknown
-from ._tasks import Task
+from ._tasks import Task, kind_of
 from ._values import Id
 from ._waiting import awaitable
 
@@ -18,7 +19,7 @@ class JobFilter(TypedDict, total=False):
     """The keywords of `Jobs`. A job must meet all of them.
 
     - `state`: one of those of `rowq ls`, such as "due", "retrying" or "dead".
-    - `queue`, `kind`: the exact name. A task stands for its kind.
+    - `queue`, `kind`: the exact name. A task of rowq or Django stands for its kind and aliases.
     - `ids`: jobs or their ids. An empty list selects nothing.
     - `search`: occurs in the arguments' JSON or the last error. Case matters.
     """
@@ -38,18 +39,20 @@ class Jobs:
     filter. An action also does so without a filter, and for one that is None or empty text.
     """
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, tasks: dict[str, Task[..., Any]]) -> None:
+        self._tasks = tasks
         self._client = client
 
-    def list(self, *, limit: int = 100, **filters: Unpack[JobFilter]) -> list[JobInfo]:
+    def list(self, *, limit: int = 100, **filters: Unpack[JobFilter]) -> builtins.list[JobInfo]:
         """Returns up to `limit` jobs, in the order of `rowq ls`."""
         if not isinstance(limit, int) or limit < 1:
             raise ConfigError(f"limit must be a whole number of at least 1, not {limit!r}")
-        query, found = _native_filter(filters), list[JobInfo]()
-        while query.get("ids") != [] and query.get("cursor") != "" and len(found) < limit:
-            query["limit"] = min(limit - len(found), _MAX_PAGE)
-            rows, query["cursor"] = self._client.engine().list_jobs(query)
-            found += map(read_info, rows)
+        found = list[JobInfo]()
+        for query in self._queries(filters):
+            while query.get("cursor") != "" and len(found) < limit:
+                query["limit"] = min(limit - len(found), _MAX_PAGE)
+                rows, query["cursor"] = self._client.engine().list_jobs(query)
+                found += map(read_info, rows)
         return found
 
     def cancel(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
@@ -75,19 +78,20 @@ class Jobs:
     adelete = awaitable(delete)
 
     def _change(self, action: str, dry_run: bool, filters: JobFilter) -> int:
-        query = _native_filter(filters)
-        if not query or any(value in (None, "") for value in query.values()):
+        if not filters or any(value in (None, "") for value in filters.values()):
             raise ConfigError(f'{action}() needs a value for each filter, such as state="dead"')
+        change = self._client.engine().change_jobs
+        return sum(change(action, query, bool(dry_run)) for query in self._queries(filters))
+
+    def _queries(self, filters: JobFilter) -> Iterable[dict[str, Any]]:
+        reject_unknown("a filter of jobs", filters, JobFilter)
+        query: dict[str, Any] = dict(filters)
+        if query.get("ids") is not None:
+            query["ids"] = ids_of(query["ids"])
         if query.get("ids") == []:
-            return 0
-        return self._client.engine().change_jobs(action, query, bool(dry_run))
-
-
-def _native_filter(filters: JobFilter) -> dict[str, Any]:
-    reject_unknown("a filter of jobs", filters, JobFilter)
-    query: dict[str, Any] = dict(filters)
-    if isinstance(task := query.get("kind"), Task):
-        query["kind"] = task.kind
-    if query.get("ids") is not None:
-        query["ids"] = ids_of(query["ids"])
-    return query
+            return []
+        if isinstance(query.get("kind"), str | None):
+            return [query]
+        kind = kind_of(query["kind"])
+        aliases = (name for name, task in self._tasks.items() if task.kind == kind != name)
+        return [query | {"kind": name} for name in (kind, *aliases)]

@@ -4,6 +4,7 @@ A payload is a JSON object with the arguments by name, so other languages can re
 """
 
 import contextlib
+import dis
 import functools
 import inspect
 import json
@@ -33,6 +34,7 @@ class TaskSignature:
         self._var_positional = "".join(_names(self._outer, _Kind.VAR_POSITIONAL))
         self._takes_names = not _names(self._outer, _Kind.POSITIONAL_ONLY, _Kind.VAR_POSITIONAL)
         self._var_keyword = "".join(_names(self._inner, _Kind.VAR_KEYWORD))
+        self._shifts_arguments = _shifts_arguments(function)
         self._types: dict[str, Any] = {}
 
     @functools.cached_property
@@ -49,6 +51,8 @@ class TaskSignature:
                 f"{self._kind} has a parameter named {min(clash)}: rename the keyword"
             )
         data = self._converted(named | kwargs, self._encode, EncodeError)
+        if rest and hasattr(self._function, "__wrapped__"):
+            self._refuse_coercion(rest, data)
         return encode(data, f"the arguments of {self._kind}")
 
     def arguments_of(self, payload: bytes) -> dict[str, Any]:
@@ -85,6 +89,16 @@ class TaskSignature:
             raise ArgumentError(
                 f"the arguments do not fit {self._kind}({names}): {error}"
             ) from None
+
+    def _refuse_coercion(self, rest: tuple[Any, ...], data: dict[str, Any]) -> None:
+        """Behind a decorator, a value that does not have its type may be for another parameter."""
+        arriving = self._converted(data, self.codec.decode, EncodeError)[self._var_positional]
+        for sent, received in zip(rest, arriving, strict=True):
+            if type(sent) in (str, int) and sent != received:
+                raise EncodeError(
+                    f"{self._kind} has a decorator, and an argument would arrive as a "
+                    f"{type(received).__name__}: pass it with that type, or by name"
+                )
 
     def _encode(self, value: object, annotation: Any) -> Any:
         data = self.codec.encode(value, annotation)
@@ -123,8 +137,19 @@ class TaskSignature:
             self._inner.bind(*range(count), **dict.fromkeys(keywords))
             names = _names(self._inner, _Kind.POSITIONAL_ONLY, _Kind.POSITIONAL_OR_KEYWORD)
             names += _names(self._inner, _Kind.VAR_POSITIONAL) * count
-            return [self._type_of(name) for name in names[first:count]]
+            if not self._shifts_arguments:
+                return [self._type_of(name) for name in names[first:count]]
         return [UNANNOTATED] * (count - first)
+
+
+def _shifts_arguments(function: Any) -> bool:
+    """Whether a decorator has a call such as `function(session, *args)`."""
+    if not hasattr(function, "__wrapped__"):
+        return False
+    code = dis.get_instructions(function) if hasattr(function, "__code__") else ()
+    return any(one.opname == "LIST_EXTEND" for one in code) or _shifts_arguments(
+        function.__wrapped__
+    )
 
 
 def _names(signature: inspect.Signature, *kinds: object) -> list[str]:

@@ -105,3 +105,14 @@ class Task(Generic[P, R]):
     def job(self, id: Id) -> Job[Any]:
         """Like `App.job`, but the result has the type that this task returns."""
         return Job(self._publisher.client, id_of(id), _signature=self._signature)
+
+
+def backend_of(task: Any) -> Any:
+    backend = task.get_backend() if hasattr(task, "get_backend") else None
+    if not hasattr(backend, "kind_of"):
+        raise ConfigError(f"expected a task of rowq or of rowq.django.Backend, not {task!r}")
+    return backend
+
+
+def kind_of(task: object) -> str:
+    return task.kind if isinstance(task, Task) else str(backend_of(task).kind_of(task))

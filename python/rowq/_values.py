@@ -42,7 +42,8 @@ def _check_json(value: object, path: tuple[object, ...]) -> None:
         if isinstance(value, dict):
             raise ValueError(f"{where} has a key that is not a string")
         raise ValueError(
-            f"{where} has the type {type(value).__name__}; annotate that type, or pass an id"
+            f"{where} has the type {type(value).__name__}; "
+            "annotate that type and pass it by name, or pass an id"
         )
 
 

@@ -204,3 +204,20 @@ def test_a_function_with_fixtures(db, rowq_queue):
     remove_users.enqueue("example.org")
     queue.run(timeout=60)
     assert not User.objects.exists()
+
+
+with override_settings(TASKS=(ANY_QUEUE := {"default": ROWQ | {"QUEUES": []}})):
+
+    @task(queue_name="patient")
+    @options(partition_key=lambda tenant: tenant)
+    def fail_for(tenant):
+        raise KeyError(f"tenant {rowq.current_job().partition_key}")
+
+
+@override_settings(TASKS=ANY_QUEUE)
+class InADeclaredQueue(WithQueue, TestCase):
+    def test_a_task_gets_its_attempts_and_can_be_redriven(self):
+        get_app().queue("patient", max_attempts=3)
+        result = self.finished(fail_for.enqueue(7))
+        assert result.attempts == 3 and "tenant 7" in result.errors[0].traceback
+        assert get_app().jobs.redrive(kind=fail_for) == 1

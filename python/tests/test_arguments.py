@@ -149,6 +149,16 @@ def test_types_reach_through_decorators_steps_and_children(app):
     assert job.result() == "[4, Decimal('5.5')]"
 
 
+def test_a_decorator_that_adds_an_argument_does_not_shift_the_types(app):
+    def charge(session, amount: Decimal, reference: str = ""): ...
+
+    evident = functools.wraps(charge)(lambda *args: charge("session", *args))
+    assert app.task(evident, kind="a").prepare(5, "007").arguments == {"args": [5, "007"]}
+    hidden = functools.wraps(charge)(lambda *args: functools.partial(charge, "session")(*args))
+    with pytest.raises(rowq.EncodeError, match="by name"):
+        app.task(hidden, kind="b").prepare(5, "007")
+
+
 def test_annotations_that_only_type_checkers_import(url):
     Path("lazy.py").write_text(f"""
 {"" if sys.version_info >= (3, 14) else "from __future__ import annotations"}

@@ -164,3 +164,13 @@ def test_a_retry_does_not_run_beside_the_work_that_its_task_waited_for(app, how)
     with ThreadPoolExecutor() as pool:
         drain(app)
     assert events[:2] == ["ended", "retried"]
+
+
+def test_a_def_is_interrupted_in_its_own_event_loop(app):
+    @app.task(timeout=0.2, max_attempts=1)
+    def wait():
+        asyncio.run(asyncio.sleep(600))
+
+    job = wait.push()
+    drain(app)
+    assert job.show().state == "dead"

@@ -63,8 +63,8 @@ def test_retention(app):
 
 @on()
 def test_listing_cancelling_and_redriving(app):
-    fail = app.task(lambda name: 1 / 0, kind="fail", max_attempts=1)
-    ada, bob = fail.push("ada"), fail.push("bob")
+    fail = app.task(lambda name: 1 / 0, kind="fail", aliases=["old"], max_attempts=1)
+    ada, bob = fail.push("ada"), app.external("old").push(name="bob")
     drain(app)
     app.push_many([app.external("other").using(delay=600).prepare()] * 1_001)
     assert len(app.jobs.list(limit=2_000, state="scheduled")) == 1_001

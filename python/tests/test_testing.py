@@ -184,3 +184,10 @@ def test_run_gives_up_on_jobs_that_never_end(app, rowq_queue):
     again.push()
     with pytest.raises(rowq.WaitTimeoutError):
         queue.run(timeout=0.1)
+
+
+def test_run_raises_the_exception_of_a_hook(app, rowq_queue):
+    queue = rowq_queue(app)
+    app.task(lambda: None, on_success=lambda event: 1 / 0).push()
+    with pytest.raises(ZeroDivisionError):
+        queue.run()

@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeVar, Unpack
 
 import django
+from django.conf import settings
 from django.db import connections
 
 import rowq
@@ -53,8 +54,10 @@ def schedule(
     """Has the workers enqueue a task regularly. Call it in a module that they import.
 
     The other keywords, such as `cron` and `every`, are those of `App.schedule`. The jobs have no
-    unique key, and keep no result. Raises `ConfigError`.
+    unique key, and keep no result. `time_zone` defaults to TIME_ZONE. Raises `ConfigError`.
     """
+    if "cron" in times:
+        times.setdefault("time_zone", settings.TIME_ZONE)
     if is_rowq(backend := task.get_backend()):
         get_app(task.backend).schedule(name, backend.prepare(task, args, kwargs or {}), **times)
 

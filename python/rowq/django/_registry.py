@@ -52,10 +52,11 @@ class Registry:
 
     def declare(self, task: Any) -> rowq.Task[..., Any]:
         path = task.module_path
-        source = (task.func, task_backends.settings, own_options.get(path))
+        retries = self.app.has_queue_option(_original_of(task).queue_name, "max_attempts")
+        source = (task.func, task_backends.settings, own_options.get(path), retries)
         with self._lock:
             if path not in self._declared or self._declared[path].source != source:
-                self._declared[path] = _Declaration(source, self._add(_original_of(task)))
+                self._declared[path] = _Declaration(source, self._add(_original_of(task), retries))
             return self._declared[path].task
 
     def runner_of(self, kind: str) -> Runner | None:
@@ -75,9 +76,9 @@ class Registry:
         for task in [*_originals.values(), *_tasks_in_modules()]:
             self.declare(task)
 
-    def _add(self, task: Any) -> rowq.Task[..., Any]:
+    def _add(self, task: Any, queue_retries: bool) -> rowq.Task[..., Any]:
         path = task.module_path
-        options = task_options(self.connector.options, own_options.get(path, {}))
+        options = task_options(self.connector.options, own_options.get(path, {}), queue_retries)
         former = options.pop("aliases", ())
         kind, *aliases = self._kinds(
             task, [path, *([former] if isinstance(former, str) else former)]

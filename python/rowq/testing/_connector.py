@@ -2,7 +2,7 @@
 
 import contextlib
 import contextvars
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -36,8 +36,11 @@ _change = contextvars.ContextVar[_Change]("rowq.testing.change")
 class TemporaryConnector(Connector):
     """Stands in for the connector `real`, which still decides about transactions and threads."""
 
-    def __init__(self, engine: _native.Engine, real: Connector) -> None:
+    def __init__(
+        self, engine: _native.Engine, real: Connector, errors: list[BaseException]
+    ) -> None:
         super().__init__(engine.url)
+        self._errors = errors
         self.real = real
         self.idle_workers: list[Worker] = []
         self._temporary: _native.Engine | None = engine
@@ -56,8 +59,14 @@ class TemporaryConnector(Connector):
     async def run_blocking(self, call: Callable[[], R]) -> R:
         return await self.real.run_blocking(call)
 
-    def around_hook(self) -> contextlib.AbstractContextManager[object]:
-        return self.real.around_hook()
+    @contextlib.contextmanager
+    def around_hook(self) -> Iterator[None]:
+        try:
+            with self.real.around_hook():
+                yield
+        except Exception as error:
+            self._errors.append(error)
+            raise
 
     def admits(self, worker: Any) -> bool:
         if not isinstance(worker, InlineWorker):

@@ -14,7 +14,7 @@ from .._delivery import Delivery
 from .._errors import ConfigError, DeadLetter, RetryAfter
 from .._hooks import JobEvent
 from .._pushes import NewJob
-from .._tasks import Task
+from .._tasks import Task, backend_of, kind_of
 from .._values import Duration, microseconds
 from .._worker import _running
 from ._connector import TemporaryConnector
@@ -49,7 +49,9 @@ class TestQueue:
         app = self._app
         if isinstance(app.connector, TemporaryConnector):
             raise ConfigError("the app already uses a TestQueue")
-        app.connector = self._connector = TemporaryConnector(self._engine, app.connector)
+        app.connector = self._connector = TemporaryConnector(
+            self._engine, app.connector, self._errors
+        )
         app.push_middleware(self._connector.record)
         app.run_middleware(self._refuse_rolled_back)
         app.on_retry(self._note_error)
@@ -69,7 +71,7 @@ class TestQueue:
     def pushed(self, task: object = None) -> list[NewJob[Any]]:
         """Returns the jobs pushed so far, without duplicates: all, or those of a task or a kind."""
         if not isinstance(task, str | None):
-            task = task.kind if isinstance(task, Task) else _backend_of(task).kind_of(task)
+            task = kind_of(task)
         return [job for job in self._connector.pushed() if task in (None, job.kind)]
 
     def assert_pushed(self, task: object, /, *args: object, **kwargs: object) -> None:
@@ -78,7 +80,7 @@ class TestQueue:
         if isinstance(task, Task):
             expected = task.prepare(*args, **kwargs)
         else:
-            expected = _backend_of(task).prepare(task, args, kwargs)
+            expected = backend_of(task).prepare(task, args, kwargs)
         wanted, *found = (_arguments(task, job) for job in [expected, *self.pushed(task)])
         if wanted not in found:
             raise AssertionError(f"{expected.kind} was not pushed with {wanted}, but with {found}")
@@ -97,7 +99,7 @@ class TestQueue:
 
         - `skip_delays`: advances the clock over delays, backoffs and sleeps, but not to the
           timeout of an event.
-        - `raise_errors`: raises a task's exception here, instead of skipping to its retry.
+        - `raise_errors`: raises the exception of a task or a hook here, instead of going on.
         - `timeout`: in real time. Then `WaitTimeoutError` is raised, once no `def` is running.
         """
         blocked, loop = asyncio._get_running_loop(), self._loop_of_embedded_worker()
@@ -168,13 +170,6 @@ class TestQueue:
 
 class _RolledBack(DeadLetter):
     pass
-
-
-def _backend_of(task: Any) -> Any:
-    backend = task.get_backend() if hasattr(task, "get_backend") else None
-    if not hasattr(backend, "kind_of"):
-        raise ConfigError(f"expected a task of rowq or of rowq.django.Backend, not {task!r}")
-    return backend
 
 
 def _arguments(task: Any, job: NewJob[Any]) -> dict[str, Any]:

@@ -107,7 +107,7 @@ def command(name, *arguments, status=0, **options):
     ended = subprocess.run(
         [BIN / name, *map(str, arguments)], capture_output=True, text=True, timeout=SOON, **options
     )
-    assert ended.returncode == status, ended.stdout + ended.stderr
+    assert status in (None, ended.returncode), ended.stdout + ended.stderr
     return ended.stdout if status == 0 else ended.stdout + ended.stderr
 
 

@@ -4,14 +4,13 @@ import itertools
 import os
 import random
 import signal
-import subprocess
 import sys
 import time
 from pathlib import Path
 
 import pytest
 
-from conftest import BIN, SOON, command, on
+from conftest import SOON, command, on
 
 WORKER = """
 import random_programs, rowq, signal
@@ -56,7 +55,7 @@ def run_programs(app, start, seeds):
         if turn < 15 + len(seeds) // 10:
             busy = [int(file.name) for file in latest[-3:] if file.name.isdigit()]
             victims = [str(jobs[seed].id) for seed in [*busy, chance.choice(seeds)] if seed in jobs]
-            subprocess.run([BIN / "rowq", "cancel", "--timeout=0s", *victims], capture_output=True)
+            command("rowq", "cancel", "--timeout=0s", *victims, status=None)
             if turn % 4 == 3:
                 victim = workers.pop(0)
                 victim.send_signal(chance.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM]))

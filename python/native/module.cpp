@@ -260,7 +260,8 @@ WorkerSettings read_settings(
     WorkerSettings to{plan};
     const Fields read(options);
     read("drain", to.drain)("stuck_after", to.stuck_after)("uses_main_thread", to.uses_main_thread);
-    read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks);
+    read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks)(
+        "is_async", to.is_async);
     read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
     for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
     for (const auto item : schedules) to.schedules.push_back(read_schedule(item));
@@ -652,6 +653,7 @@ void define_worker(nb::module_& module) {
             auto job = self.take(false);
             return job ? job : waiting([&] { return self.take(true); });
         })
+        .def("take_coroutine", &Worker::take_coroutine)
         .def("next_notice", [](Worker& self) { return self.notices().next(); }, Waits())
         .def("wait_for_hooks", [](Worker& self, std::int64_t limit) {
             return self.notices().wait_until_delivered(Milliseconds(limit / 1'000));

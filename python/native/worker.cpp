@@ -164,6 +164,20 @@ std::shared_ptr<Worker::Job> Worker::take(bool waits) {
         else
             poll_receivers(lock);
     }
+    return take_first();
+}
+
+std::shared_ptr<Worker::Job> Worker::take_coroutine() {
+    const auto lock = locked();
+    if (untaken_.empty() && !is_polling_) receive();
+    const auto* next = untaken_.empty() ? nullptr : untaken_.front().get();
+    if (next != nullptr && settings_.is_async.at(next->source.tasks.at(next->kind)))
+        return take_first();
+    changed_.notify_one();
+    return nullptr;
+}
+
+std::shared_ptr<Worker::Job> Worker::take_first() {
     auto job = std::move(untaken_.front());
     untaken_.pop_front();
     job->taker = gettid();

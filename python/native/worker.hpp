@@ -29,7 +29,8 @@ struct WorkerSettings {
     WorkerPlan plan;
     std::map<std::string, OptionValues> tasks = {}; // by kind
     std::map<std::string, std::vector<std::string>> hooks =
-        {}; // the outcomes that have any, by kind
+        {};                                    // the outcomes that have any, by kind
+    std::map<std::string, bool> is_async = {}; // by kind
     std::vector<Schedule> schedules = {};
     Milliseconds stuck_after = {};
     bool drain = false;
@@ -84,6 +85,9 @@ public:
 
     // Returns a job if fewer than `workers` are running. With `waits`, returns null only at the end.
     [[nodiscard]] std::shared_ptr<Job> take(bool waits);
+    // For the event loop, after one of its jobs: returns the next if that is at hand and a coroutine.
+    // Going through another thread would cost more than a short task.
+    [[nodiscard]] std::shared_ptr<Job> take_coroutine();
 
     // Calls `use` with the job's delivery, which it may settle. Returns false if that has happened.
     bool with_delivery(Job& job, const std::function<void(Delivery&)>& use);
@@ -114,6 +118,7 @@ private:
     [[nodiscard]] std::unique_lock<std::mutex> locked();
     [[nodiscard]] std::size_t free_slots() const noexcept;
     void subscribe(Config::Subscription entry);
+    [[nodiscard]] std::shared_ptr<Job> take_first();
     void receive();
     void poll_receivers(std::unique_lock<std::mutex>& lock);
     void end(std::string reason, std::optional<Milliseconds> grace);

@@ -18,6 +18,8 @@ from ._errors import (
 )
 from ._waiting import spawn
 
+Run = Callable[[_native.Job], Awaitable[None]]
+
 
 class _TrackingExecutor(ThreadPoolExecutor):
     """Notes a job's calls of `asyncio.to_thread`, which go on when the job is cancelled."""
@@ -40,7 +42,7 @@ class EventLoop:
         self._starting = threading.Lock()
         self._own_thread: threading.Thread | None = None
         self._coroutines: dict[asyncio.Task[None], _native.Job] = {}  # only the loop changes it
-        self._unstarted: dict[_native.Job, Callable[[], Awaitable[None]]] = {}
+        self._unstarted: dict[_native.Job, Run] = {}
         self._jobs: set[_native.Job] = set()  # includes those that have yet to start
         self._was_woken = False
         self._unanswered_ticks = 0  # for how long the loop has been blocked
@@ -57,7 +59,7 @@ class EventLoop:
         finally:
             self._jobs.discard(job)
 
-    def start_job(self, job: _native.Job, run: Callable[[], Awaitable[None]]) -> None:
+    def start_job(self, job: _native.Job, run: Run) -> None:
         """If there is no loop, gives back the jobs that wait for it, and raises."""
         self._jobs.add(job)
         self._unstarted[job] = run
@@ -72,6 +74,17 @@ class EventLoop:
                 unstarted.release()
             raise
 
+    @property
+    def is_own(self) -> bool:
+        """Whether the caller is on rowq's loop. That of an application may close at any time."""
+        return threading.current_thread() is self._own_thread
+
+    def start_job_here(self, job: _native.Job, run: Run) -> None:
+        """Like `start_job`, for the loop's thread. The job gets none of the caller's context."""
+        self._jobs.add(job)
+        loop = asyncio.get_running_loop()
+        loop.create_task(self._run_job(job, run), context=contextvars.Context())
+
     async def cancellable(self, job: _native.Job, coroutine: Awaitable[object]) -> object:
         """Awaits a task's coroutine, and cancels it when its job has to stop."""
         running = asyncio.current_task()
@@ -79,7 +92,8 @@ class EventLoop:
         self._coroutines[running] = job
         delivery = current.get()
         delivery._main = running
-        _TrackingExecutor.calls.set(calls := set[Future[Any]]())
+        calls: set[Future[Any]] = set()
+        _TrackingExecutor.calls.set(calls)
         try:
             return await coroutine
         except asyncio.CancelledError as error:
@@ -129,9 +143,9 @@ class EventLoop:
         for job in self._unstarted.copy():
             loop.create_task(self._run_job(job, self._unstarted.pop(job)))
 
-    async def _run_job(self, job: _native.Job, run: Callable[[], Awaitable[None]]) -> None:
+    async def _run_job(self, job: _native.Job, run: Run) -> None:
         try:
-            await run()
+            await run(job)
         finally:
             self._jobs.discard(job)
 

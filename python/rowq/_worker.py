@@ -155,6 +155,7 @@ class Worker:
         if self._hooks.watched:
             task = Task(app._publisher, self._hooks.take_over, _native.hook_kind, Codec())
             self._handlers[task.kind] = Handler(task, False, Exception, {})
+        options["is_async"] = {kind: one.is_async for kind, one in self._handlers.items()}
         tasks = {kind: one.policy for kind, one in self._handlers.items()}
         schedules = list(app._schedules.values())
         try:
@@ -241,7 +242,7 @@ class Worker:
             return False
         handler = self._handlers[job.task]
         if handler.is_async:
-            self._pass_to_loop(job, handler)
+            self._pass_to_loop(job)
         elif self._threads >= self._workers:
             contextvars.Context().run(self._run, job, handler)
         else:
@@ -261,9 +262,14 @@ class Worker:
                 spawn(self._serve)
                 self._threads += 1
 
-    def _pass_to_loop(self, job: _native.Job, handler: Handler) -> None:
+    async def _arun(self, job: _native.Job) -> None:
+        await self._runner.arun(job, self._handlers[job.task])
+        if self._loop.is_own and (following := self._native.take_coroutine()):
+            self._loop.start_job_here(following, self._arun)
+
+    def _pass_to_loop(self, job: _native.Job) -> None:
         try:
-            self._loop.start_job(job, lambda: self._runner.arun(job, handler))
+            self._loop.start_job(job, self._arun)
         except (RuntimeError, OSError):
             logger.exception("the worker stops, because it has no event loop")
             self._native.request_stop()

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import json
 import sqlite3
@@ -375,3 +376,20 @@ def test_a_configuration_file_gives_the_database_and_its_connection_setup(tmp_pa
         config.write_text(config.read_text().replace("PRAGMA", "NONSENSE"))
         with pytest.raises(rowq.Error, match="NONSENSE"):
             push()
+
+
+def test_coroutines_in_a_backlog_share_no_context_and_let_functions_run(app):
+    tenant, seen = contextvars.ContextVar("tenant", default=None), []
+
+    @app.task
+    def function():
+        seen.append(tenant.get())
+        tenant.set("acme")
+
+    @app.task
+    async def coroutine():
+        function()
+
+    app.push_many(task.prepare() for task in [coroutine, coroutine, coroutine, function] * 100)
+    drain(app, workers=2)
+    assert seen == [None] * 400

@@ -83,7 +83,8 @@ class EventLoop:
         """Like `start_job`, for the loop's thread. The job gets none of the caller's context."""
         self._jobs.add(job)
         loop = asyncio.get_running_loop()
-        loop.create_task(self._run_job(job, run), context=contextvars.Context())
+        # The loop refers to the task until it starts, and `_coroutines` from then on.
+        loop.create_task(self._run_job(job, run), context=contextvars.Context())  # noqa: RUF006
 
     async def cancellable(self, job: _native.Job, coroutine: Awaitable[object]) -> object:
         """Awaits a task's coroutine, and cancels it when its job has to stop."""

@@ -1,6 +1,7 @@
 // Publishes to Kafka. librdkafka connects, retries and finds partition leaders on its own threads.
 #include "address.hpp"
 
+#include <rowq/certificates.hpp>
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
@@ -17,6 +18,14 @@ namespace {
 using Status = Receipt::Status;
 using Metadata = Owned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy>;
 using Configuration = Owned<rd_kafka_conf_t, rd_kafka_conf_destroy>;
+
+// Empty for OpenSSL's default, which is the only way to use both SSL_CERT_FILE and SSL_CERT_DIR.
+std::string ca_location(const Address& address) {
+    if (!address.tls || !address.options.ca_file.empty()) return address.options.ca_file;
+    if (address.parameters.contains("ssl.ca.pem")) return {}; // the URL has its own certificates
+    const auto store = system_certificates();
+    return store.directory.empty() ? store.file : std::string();
+}
 
 // The URL's parameters override the defaults, but not what the guarantees or the options depend on.
 Configuration configuration_of(const Address& address) {
@@ -42,7 +51,7 @@ Configuration configuration_of(const Address& address) {
          fmt::format("{}{}", uses_sasl ? "sasl_" : "", address.tls ? "ssl" : "plaintext")},
         {"enable.ssl.certificate.verification", "true"},
         {"ssl.endpoint.identification.algorithm", "https"},
-        {"ssl.ca.location", given.ca_file},
+        {"ssl.ca.location", ca_location(address)},
         {"ssl.certificate.location", given.cert_file},
         {"ssl.key.location", given.key_file},
         {"sasl.username", address.user},

@@ -1,6 +1,7 @@
 // Publishes to NATS JetStream. Each message is a request, which its stream answers once it is stored.
 #include "address.hpp"
 
+#include <rowq/certificates.hpp>
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
@@ -80,7 +81,10 @@ NatsOptions options_for(const Address& address, const Address::Host& host) {
     check(natsOptions_SetErrorHandler(options, ignore, nullptr));
     if (address.tls) {
         auto* context = enable_tls(options);
-        if (!given.ca_file.empty()) trust_only(given.ca_file, options, context);
+        if (!given.ca_file.empty())
+            trust_only(given.ca_file, options, context);
+        else if (const auto store = system_certificates(); !store.file.empty())
+            check(natsOptions_LoadCATrustedCertificates(options, store.file.c_str()));
         check(natsOptions_SetExpectedHostname(options, host.name.c_str()));
     }
     if (!given.cert_file.empty())

@@ -1,6 +1,8 @@
 // Publishes to RabbitMQ over AMQP 0-9-1, with publisher confirms.
 #include "address.hpp"
 
+#include <rowq/certificates.hpp>
+
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -68,10 +70,9 @@ amqp_socket_t* tls_socket(
         check(AMQP_STATUS_SSL_ERROR);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
     amqp_ssl_socket_set_verify_hostname(socket, 0);
-    if (options.ca_file.empty())
-        SSL_CTX_set_default_verify_paths(context);
-    else
-        check(amqp_ssl_socket_set_cacert(socket, options.ca_file.c_str()));
+    if (options.ca_file.empty()) SSL_CTX_set_default_verify_paths(context); // reads SSL_CERT_DIR
+    const auto ca_file = options.ca_file.empty() ? system_certificates().file : options.ca_file;
+    if (!ca_file.empty()) check(amqp_ssl_socket_set_cacert(socket, ca_file.c_str()));
     if (!options.cert_file.empty())
         check(amqp_ssl_socket_set_key(socket, options.cert_file.c_str(), options.key_file.c_str()));
     return socket;

@@ -3,6 +3,8 @@
 #include "global_options.hpp"
 #include "post/header_fields.hpp"
 
+#include <rowq/certificates.hpp>
+
 #include <curl/curl.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
@@ -161,9 +163,12 @@ HttpClient::Handle HttpClient::take_handle() {
     set(CURLOPT_HEADERFUNCTION, &Transfer::on_header);
     set(CURLOPT_WRITEFUNCTION, &Transfer::on_body);
     set(CURLOPT_XFERINFOFUNCTION, &Transfer::on_progress);
-    if (config_.ca_file) {
-        set(CURLOPT_CAINFO, config_.ca_file->c_str());
-        set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    const auto store =
+        config_.ca_file ? CertificateStore{*config_.ca_file, {}} : system_certificates();
+    const bool has_file = config_.ca_file || !store.file.empty();
+    if (has_file || !store.directory.empty()) {
+        set(CURLOPT_CAINFO, has_file ? store.file.c_str() : nullptr);
+        set(CURLOPT_CAPATH, store.directory.empty() ? nullptr : store.directory.c_str());
     }
     return handle;
 }

@@ -148,7 +148,7 @@ cctz::time_zone load_zone(const std::string& name) {
     if (name == "UTC" || (is_zone_name(name) && cctz::load_time_zone(name, &zone))) return zone;
     reject_timing(fmt::format(
         "this host has no time zone \"{}\": use a name such as Europe/Berlin, or install the "
-        "package tzdata and restart",
+        "package tzdata and restart; set TZDIR if its files are not in /usr/share/zoneinfo",
         printable(on_one_line(shortened(name, 100)))));
 }
 

@@ -3,6 +3,8 @@
 #include "storage/db/deadline.hpp"
 #include "storage/db/mysql/error.hpp"
 
+#include <rowq/certificates.hpp>
+
 #include <arpa/inet.h>
 #include <errmsg.h>
 #include <fcntl.h>
@@ -10,10 +12,12 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <cstdlib>
 #include <new>
 #include <optional>
 #include <utility>
@@ -99,7 +103,14 @@ public:
         [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
         if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && url.uses_socket()))
             return;
-        if (!url.ca_file.empty()) mysql_options(connection, MYSQL_OPT_SSL_CA, url.ca_file.c_str());
+        if (url.tls == MysqlTls::verified) {
+            const auto store =
+                url.ca_file.empty() ? system_certificates() : CertificateStore{url.ca_file, {}};
+            if (!store.file.empty())
+                mysql_options(connection, MYSQL_OPT_SSL_CA, store.file.c_str());
+            if (!store.directory.empty())
+                mysql_options(connection, MYSQL_OPT_SSL_CAPATH, store.directory.c_str());
+        }
         const my_bool use_tls = 1;
         mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &use_tls);
         verify_certificate(connection, url.tls >= MysqlTls::required);
@@ -203,6 +214,19 @@ void restrict_authentication(MYSQL* connection, const MysqlUrl& url, bool has_pa
             "libmariadb cannot restrict authentication plugins: install version 3.3 or later");
 }
 
+// The library's default socket is that of the system that it was built for. If it does not exist, this
+// tries Debian's and Red Hat's. It never tries /tmp, where any user could listen for passwords.
+// Returns null to leave the choice to the library.
+const char* socket_of(const MysqlUrl& url) {
+    if (!url.socket.empty()) return url.socket.c_str();
+    if (!url.uses_socket() || std::getenv("MYSQL_UNIX_PORT") != nullptr) return nullptr;
+    for (const char* const path :
+         {MARIADB_UNIX_ADDR, "/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock"}) {
+        if (access(path, F_OK) == 0) return path;
+    }
+    return nullptr;
+}
+
 bool set_up(MYSQL* connection) {
     const std::string text = mysql_session_setup(connection);
     int status = mysql_real_query(connection, text.data(), text.size());
@@ -244,10 +268,9 @@ MysqlHandle connect_mysql(
     constexpr unsigned long flags = CLIENT_FOUND_ROWS | CLIENT_MULTI_STATEMENTS;
     // Omit the host if a socket is given, because the library would prefer the host.
     const char* const host = url.socket.empty() ? or_null(url.host) : nullptr;
-    const bool connected =
-        mysql_real_connect(
-            handle.get(), host, url.user.c_str(), password.c_str(), url.database.c_str(), url.port,
-            or_null(url.socket), flags) != nullptr;
+    const bool connected = mysql_real_connect(
+                               handle.get(), host, url.user.c_str(), password.c_str(),
+                               url.database.c_str(), url.port, socket_of(url), flags) != nullptr;
     registration.reset();
     if (connected && url.tls >= MysqlTls::required && mysql_get_ssl_cipher(handle.get()) == nullptr)
         throw connect_error(

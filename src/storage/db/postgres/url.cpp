@@ -3,6 +3,8 @@
 #include "foundation/base/unique_handle.hpp"
 #include "foundation/base/value_conversions.hpp"
 
+#include <rowq/certificates.hpp>
+
 #include <libpq-fe.h>
 
 #include <cstdlib>
@@ -46,6 +48,25 @@ void add_defaults(PgOptions& options, std::chrono::milliseconds statement_timeou
     const auto max_user_timeout = std::chrono::milliseconds(std::chrono::hours(24));
     options.try_emplace(
         "tcp_user_timeout", std::to_string(std::min(statement_timeout, max_user_timeout).count()));
+}
+
+// For sslrootcert=system, libpq asks OpenSSL, which may have been built for another system. This names
+// the system's file instead, and keeps the rule that `system` implies sslmode=verify-full.
+void locate_system_certificates(PgOptions& options) {
+    const auto setting = [&](const char* key, const char* variable) -> std::string {
+        if (const auto found = options.find(key); found != options.end()) return found->second;
+        // A service file takes precedence over the environment, and only libpq reads it.
+        if (options.contains("service") || std::getenv("PGSERVICE") != nullptr) return {};
+        const char* const value = std::getenv(variable);
+        return value == nullptr ? "" : value;
+    };
+    if (setting("sslrootcert", "PGSSLROOTCERT") != "system") return;
+    const auto mode = setting("sslmode", "PGSSLMODE");
+    if (!mode.empty() && mode != "verify-full") return; // libpq refuses this
+    options["sslmode"] = "verify-full";
+    const auto store = system_certificates();
+    // libpq has no option for a directory, but OpenSSL reads SSL_CERT_DIR itself.
+    if (!store.file.empty() && store.directory.empty()) options["sslrootcert"] = store.file;
 }
 
 std::vector<std::string> list_of(const PgOptions& options, const std::string& key) {
@@ -111,6 +132,7 @@ PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds stateme
     }
     auto options = parse(without_option(url, "pool_mode"), *this);
     add_defaults(options, statement_timeout);
+    locate_system_certificates(options);
     attempts_ = with_preference(split_hosts(options));
 }
 

@@ -7,7 +7,7 @@ MAKEFLAGS += --no-print-directory
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
 	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
-	check-newest coverage test-python-versions test-python-asan
+	check-newest coverage test-python-versions test-python-asan dist test-dist
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -34,9 +34,19 @@ package:  ## build Debian packages in build/packages
 	@tools/setup package
 	@packaging/build
 
-wheel:  ## build the Python package in build/wheel; needs micromamba or Python 3.11
-	@tools/setup install
-	@tools/wheel release build/wheel
+wheel: PYTHON ?= python3
+wheel:  ## build the Python package in build/wheel, for this system and its python3; PYTHON= names another
+	@tools/setup wheel
+	@ROWQ_PYTHON=$$($(PYTHON) -c 'import sys; print("%d.%d" % sys.version_info[:2])') PYTHON=$(PYTHON) \
+		tools/wheel release build/wheel
+
+dist:  ## build archives, wheels and images for other systems in build/dist; takes MACHINES; needs micromamba
+	@tools/setup dist
+	@packaging/dist/make $(MACHINES)
+
+test-dist:  ## install what `make dist` has built in minimal Debian systems, and run it; needs root
+	@tools/setup test-dist
+	@tests/dist/run $(if $(ONLY),-k "$$ONLY")
 
 setup:  ## install the packages that the library and the CLI need
 	@tools/setup install

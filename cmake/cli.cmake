@@ -31,7 +31,8 @@ target_link_libraries(rowq_cli_core PUBLIC rowq fmt::fmt Threads::Threads rowq_m
 target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto rowq_all_relays)
 
 # The dashboard's files are compiled into the program.
-find_file(ROWQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js DOC "Chart.js 3.9")
+find_file(ROWQ_CHART_JS chart.min.js DOC "Chart.js 3.9"
+    PATHS /usr/share/javascript/chart.js ${PROJECT_SOURCE_DIR}/build/node_modules/chart.js/dist)
 if(NOT ROWQ_CHART_JS)
     message(FATAL_ERROR "Chart.js was not found. Install the Debian package libjs-chart.js, "
         "or set ROWQ_CHART_JS to the chart.min.js of Chart.js 3.9.")

@@ -16,7 +16,7 @@ endif()
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
 find_package(nanobind CONFIG REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(clients REQUIRED IMPORTED_TARGET sqlite3 libmariadb)
+pkg_check_modules(clients REQUIRED IMPORTED_TARGET sqlite3)
 
 nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
     native/module.cpp native/engine.cpp native/outcome_notices.cpp native/worker.cpp
@@ -30,11 +30,6 @@ target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
 install(TARGETS _native DESTINATION rowq COMPONENT python)
 install(PROGRAMS ${cli} DESTINATION rowq/bin COMPONENT python)
 
-if(ROWQ_BUNDLE)   # what `auditwheel repair` cannot do by itself; see tools/wheel
-    execute_process(COMMAND mariadb_config --plugindir OUTPUT_VARIABLE plugins
-        OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-    install(DIRECTORY ${plugins}/ DESTINATION rowq/mariadb_plugins COMPONENT python)
-    # SQLite keeps its SONAME, so that the copy that Python has loaded is preferred to this one.
-    file(REAL_PATH ${clients_sqlite3_LIBDIR}/libsqlite3.so.0 sqlite)
-    install(FILES ${sqlite} DESTINATION rowq.libs RENAME libsqlite3.so.0 COMPONENT python)
+if(ROWQ_NOTICES)   # the licences of the libraries that `make dist` bundles
+    install(DIRECTORY ${ROWQ_NOTICES}/ DESTINATION ${SKBUILD_METADATA_DIR}/licenses/bundled COMPONENT python)
 endif()

@@ -8,7 +8,6 @@
 #include <rowq/text.hpp>
 #include <rowq/version.hpp>
 
-#include <mysql.h>
 #include <nanobind/nanobind.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
@@ -371,16 +370,6 @@ void raise_in_python(const std::exception_ptr& thrown, void* factory) {
     } catch (const Suspended&) {
         raise("suspended", "the job has to wait", false);
     }
-}
-
-// libmariadb keeps a loaded plugin for all connections. Its environment variable for the folder would
-// also redirect the application's own client.
-void load_mariadb_plugin(Text folder, Text name) {
-    const std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle(mysql_init(nullptr), mysql_close);
-    if (!handle) throw std::bad_alloc();
-    constexpr int authentication = 2; // from client_plugin.h, which does not compile on Debian 12
-    mysql_optionsv(handle.get(), MYSQL_PLUGIN_DIR, folder.c_str());
-    mysql_client_find_plugin(handle.get(), name.c_str(), authentication);
 }
 
 // Only after the interpreter's end can no task go on. If Python has no room for the hook, the jobs'
@@ -846,7 +835,6 @@ NB_MODULE(_native, module) {
     module.attr("hook_kind") = hook_kind;
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
-    module.def("load_mariadb_plugin", &load_mariadb_plugin);
     module.def("check_schedule", [](const nb::dict& schedule) {
         static_cast<void>(rowq::next_runs(read_schedule(schedule), rowq::Clock().now(), 1));
     });

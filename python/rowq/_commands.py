@@ -14,7 +14,6 @@ from typing import Any, NoReturn
 
 from . import _native
 from ._app import App
-from ._connector import MARIADB_PLUGINS
 from ._errors import ConfigError, Error
 from ._log_formats import configure_default_log
 from ._native import OptionType
@@ -34,8 +33,6 @@ _FLAGS = [
 
 def cli() -> NoReturn:
     """Becomes the bundled CLI."""
-    if MARIADB_PLUGINS.is_dir():
-        os.environ.setdefault("MARIADB_PLUGIN_DIR", str(MARIADB_PLUGINS))
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored, signal.SIG_DFL)
     os.execv(Path(_native.__file__).with_name("bin") / "rowq", ["rowq", *sys.argv[1:]])

@@ -15,7 +15,6 @@ import sqlite3
 import sys
 import weakref
 from collections.abc import Callable
-from pathlib import Path
 from typing import TypeAlias, TypeVar, Unpack
 from urllib.parse import quote
 
@@ -28,7 +27,6 @@ from ._waiting import in_thread
 R = TypeVar("R")
 Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
 
-MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
 NO_CONFIG = _native.Config("", {})
 logger = logging.getLogger("rowq")
 _connectors: "weakref.WeakSet[Connector]" = weakref.WeakSet()
@@ -180,9 +178,6 @@ def new_engine(
             "other's locks and lose data: use a Python that links libsqlite3.so.0, such as that of "
             "your distribution, Docker's python image or conda, or use a database server"
         )
-    if url.lower().startswith(("mysql:", "mariadb:")):
-        for plugin in MARIADB_PLUGINS.glob("*.so"):
-            _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
     return _native.Engine(url, table, config, is_temporary)
 
 

@@ -15,6 +15,7 @@ option(ROWQ_MAN_PAGES "Generate the CLI's man pages and shell completion, with P
 option(ROWQ_INSTALL "Add install rules" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
+option(ROWQ_POSIX "On Linux too, use the system calls that rowq uses elsewhere" OFF)
 option(ROWQ_WERROR "Treat warnings as errors" OFF)
 option(ROWQ_LARGE_UNITS "In a unity build, use few large translation units" ON)
 option(ROWQ_OPTIMIZE_CLI "Optimise the CLI as much as the library" ON)

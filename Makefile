@@ -7,7 +7,7 @@ MAKEFLAGS += --no-print-directory
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
 	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
-	check-newest coverage test-python-versions test-python-asan
+	check-newest coverage test-python-versions test-python-asan test-posix check-portable
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -61,6 +61,12 @@ test-postgres-lease:  ## the tests for PostgreSQL with leases that `make test` o
 	@tools/build quick
 	@ROWQ_TORTURE=4 ROWQ_SERVERS='postgres pgbouncer' $(call run,quick,postgres-lease)
 
+# It shares the build of `make test`, because only one small unit differs.
+test-posix:  ## the tests of PostgreSQL and SQLite, in every cell, on the POSIX variant of the platform folder
+	@tools/setup test
+	@ROWQ_POSIX=ON tools/build quick
+	@ROWQ_TORTURE=4 ROWQ_SERVERS='postgres pgbouncer' $(call run,quick,posix)
+
 coverage:  ## report the lines and branches that the tests of `make test` reach; TIER=all runs every cell
 	@tools/setup coverage
 	@tools/build coverage
@@ -75,7 +81,7 @@ test-all:  ## everything: .ci/run, then test-rest
 
 test-rest:  ## the stages that .ci/run omits
 	@tools/stages check-tidy test-slow test-python-slow test-relay test-frameworks torture \
-		check-asan-slow check-tsan-slow check-files check-newest test-subproject test-python-versions test-python-asan \
+		check-asan-slow check-tsan-slow check-files check-newest check-portable test-posix test-subproject test-python-versions test-python-asan \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
@@ -214,6 +220,10 @@ check-tidy:
 check-newest:  ## compile with conda-forge's newest GCC, clang, libc++ and libraries; needs micromamba
 	@tools/setup install
 	@tools/check-newest
+
+check-portable:  ## compile against the headers of musl and macOS; needs micromamba
+	@tools/setup install
+	@tools/check-portable
 
 check-files:
 	@tools/setup check

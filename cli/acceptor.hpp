@@ -1,10 +1,8 @@
 // Accepts connections on one thread, and serves each on a thread of its own.
 #pragma once
 
-#include "file_descriptor.hpp"
-
-#include <poll.h>
-#include <sys/socket.h>
+#include "foundation/platform/pollable_flag.hpp"
+#include "foundation/platform/sockets.hpp"
 
 #include <cerrno>
 #include <chrono>
@@ -26,20 +24,19 @@ public:
     };
     using Clients = std::list<Client>;
     // Runs on the accepting thread. Returns null to refuse a socket, and may evict other clients.
-    using Admit = std::function<std::shared_ptr<Connection>(Descriptor, Clients&)>;
+    using Admit = std::function<std::shared_ptr<Connection>(platform::Descriptor, Clients&)>;
     using Serve = std::function<void(const std::shared_ptr<Connection>&)>;
 
-    // `listener` must outlive this object. `flags` are those of accept4(), besides SOCK_CLOEXEC.
-    Acceptor(int listener, int flags, Admit admit, Serve serve)
+    // `listener` must outlive this object.
+    Acceptor(int listener, Admit admit, Serve serve)
         : listener_(listener),
-          flags_(flags),
           admit_(std::move(admit)),
           serve_(std::move(serve)),
           thread_([this](const std::stop_token& stop) { run(stop); }) {}
     // Interrupts all connections, and waits for their threads.
     ~Acceptor() {
         thread_.request_stop();
-        shutdown(listener_, SHUT_RDWR); // wakes the thread
+        stopped_.set();
     }
     Acceptor(const Acceptor&) = delete;
     Acceptor& operator=(const Acceptor&) = delete;
@@ -47,10 +44,12 @@ public:
 private:
     void run(const std::stop_token& stop) noexcept {
         using namespace std::chrono_literals;
+        platform::set_nonblocking(listener_); // a client may leave between poll() and accept()
         Clients clients;
         while (!stop.stop_requested()) {
-            pollfd incoming{listener_, POLLIN, 0};
-            const bool is_ready = poll(&incoming, 1, clients.empty() ? -1 : 1'000) > 0;
+            const bool is_ready =
+                clients.empty() ? stopped_.wait(listener_)
+                                : stopped_.wait(listener_, std::chrono::steady_clock::now() + 1s);
             clients.remove_if([](const Client& one) {
                 return one.served.wait_for(0s) == std::future_status::ready;
             });
@@ -64,7 +63,7 @@ private:
 
     // Returns false if the process is short of descriptors, threads or memory.
     bool accept_one(Clients& clients) noexcept try {
-        Descriptor accepted(accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC | flags_));
+        auto accepted = platform::accept_connection(listener_);
         if (!accepted) return errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
         const auto serve_and_close = [this](std::shared_ptr<Connection>&& own) {
             serve_(std::exchange(own, nullptr));
@@ -78,9 +77,9 @@ private:
     }
 
     const int listener_;
-    const int flags_;
     const Admit admit_;
     const Serve serve_;
+    platform::PollableFlag stopped_;
     std::jthread thread_; // last, because it uses the other members
 };
 

@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #include "line_spool.hpp"
 
-#include "exec/input_file.hpp"
+#include "foundation/platform/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -29,7 +29,7 @@ void LineSpool::append(std::string_view text) {
 }
 
 void LineSpool::spill() {
-    if (!file_) file_ = unlinked_file();
+    if (!file_) file_ = platform::unlinked_file();
     if (!file_) throw_spool_error(errno);
     for (std::string_view rest = tail_; !rest.empty();) {
         const auto written = ::write(file_.get(), rest.data(), rest.size());

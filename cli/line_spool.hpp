@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #pragma once
 
-#include "file_descriptor.hpp"
+#include "foundation/platform/descriptor.hpp"
 
 #include <cstddef>
 #include <string>
@@ -27,7 +27,7 @@ private:
     [[nodiscard]] std::string next_line();
     [[nodiscard]] std::string_view bytes_at(std::size_t offset);
 
-    Descriptor file_;
+    platform::Descriptor file_;
     std::size_t file_size_ = 0;
     std::string tail_; // the newest text, not yet written to the file
     std::size_t lines_ = 0;

@@ -11,7 +11,6 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
-#include <ctime>
 #include <initializer_list>
 #include <mutex>
 #include <optional>
@@ -115,33 +114,26 @@ public:
 
 private:
     void run(const sigset_t& awaited) const {
-        constexpr timespec interval{.tv_sec = 0, .tv_nsec = 100'000'000};
-        for (bool stopping = false; !exiting_;) {
-            const int signal = stopping ? sigtimedwait(&awaited, nullptr, &interval)
-                                        : sigwaitinfo(&awaited, nullptr);
-            if (signal == SIGINT || signal == SIGTERM) {
-                if (!stopping) discard_duplicate(signal);
-                stopping = true;
-                pass_to_handler(signal);
-            }
-            if (!stopping) continue;
+        int signal = 0;
+        while (!exiting_ && signal != SIGINT && signal != SIGTERM) sigwait(&awaited, &signal);
+        if (signal != SIGINT && signal != SIGTERM) return;
+        pass_to_handler(signal);
+        while (!exiting_) {
             standard_output.abandon_if_blocked();
             standard_error.abandon_if_blocked();
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
         }
     }
 
+    // Lets the installed handler have this signal and all later ones.
+    //
     // timeout(1) signals its child and then its process group. That is one request to stop, but
-    // the broker would take the second signal as the request to exit immediately.
-    static void discard_duplicate(int signal) {
-        constexpr timespec window{.tv_sec = 0, .tv_nsec = 20'000'000};
-        const auto same = mask_signals(SIG_BLOCK, {signal});
-        sigtimedwait(&same, nullptr, &window);
-    }
-
+    // the broker would take the second signal as the request to exit immediately. So the signal
+    // stays pending for a moment, in which the system merges a duplicate with it.
     static void pass_to_handler(int signal) {
-        mask_signals(SIG_UNBLOCK, {signal});
-        static_cast<void>(std::raise(signal));
-        mask_signals(SIG_BLOCK, {signal});
+        kill(getpid(), signal);
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+        mask_signals(SIG_UNBLOCK, {SIGINT, SIGTERM});
     }
 
     std::atomic<bool> exiting_ = false;

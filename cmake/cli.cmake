@@ -13,12 +13,12 @@ rowq_need(Boost Boost::headers libboost-dev CONFIG)
 rowq_need(CURL CURL::libcurl libcurl4-openssl-dev 7.80)
 rowq_need(OpenSSL OpenSSL::Crypto libssl-dev COMPONENTS Crypto)
 
-# The only user of Boost. It includes no rowq header, so it is rarely recompiled.
+# The only user of Boost. It includes no public header, so it is rarely recompiled.
 add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)
 rowq_target(rowq_http)
-target_include_directories(rowq_http PRIVATE ${PROJECT_SOURCE_DIR}/cli)
+target_include_directories(rowq_http PRIVATE ${PROJECT_SOURCE_DIR}/cli ${PROJECT_SOURCE_DIR}/src)
 set_target_properties(rowq_http PROPERTIES UNITY_BUILD OFF)
-target_link_libraries(rowq_http PRIVATE Boost::headers Threads::Threads)
+target_link_libraries(rowq_http PRIVATE rowq Boost::headers Threads::Threads)
 
 # Everything but main(), so that the fuzzers can link it.
 list(FILTER rowq_cli_sources EXCLUDE REGEX "/(main|http/server)\\.cpp$")
@@ -26,7 +26,8 @@ add_library(rowq_cli_core STATIC ${rowq_cli_sources})
 rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
-target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
+# Of src/, the CLI may include only foundation/platform.
+target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq_cli_core PUBLIC rowq fmt::fmt Threads::Threads rowq_metrics)
 target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto rowq_all_relays)
 

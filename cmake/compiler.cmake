@@ -90,6 +90,7 @@ function(rowq_unity_by_folder target root)
         cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${root})
         string(REGEX REPLACE "^(foundation|model|storage|engine|features|operations)/" "" folder ${folder})
         string(REGEX REPLACE "^sql/(claims|control|push|reports|schema|states)$" "sql" folder ${folder})
+        string(REGEX REPLACE "^platform/.*" "platform" folder ${folder})
         string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
         string(REGEX REPLACE "^(\\.|exec)$" "cli" folder ${folder})
         string(REGEX REPLACE "^(wiring|sql/workflow)$" "workflow" folder ${folder})

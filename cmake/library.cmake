@@ -2,6 +2,11 @@
 
 file(GLOB_RECURSE rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*.cpp)
 list(FILTER rowq_sources EXCLUDE REGEX "/src/operations/metrics/[^/]*$")   # see metrics.cmake
+if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT ROWQ_POSIX)
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/foundation/platform/posix/")
+else()
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/foundation/platform/linux/")
+endif()
 if(NOT ROWQ_POSTGRES)
     list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/postgres/")
 endif()

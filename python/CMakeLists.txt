@@ -22,6 +22,7 @@ nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
     native/module.cpp native/engine.cpp native/outcome_notices.cpp native/worker.cpp
     native/worker_plan.cpp)
 set_target_properties(_native PROPERTIES UNITY_BUILD ON)
+target_include_directories(_native PRIVATE ../src)   # for foundation/platform
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
 target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::clients)

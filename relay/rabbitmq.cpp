@@ -2,8 +2,6 @@
 #include "address.hpp"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -17,6 +15,8 @@
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
 #endif
+
+#include "foundation/platform/socket_options.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -174,10 +174,7 @@ private:
             throw std::runtime_error("the connection was refused, or there is no route");
         check(status);
         // librabbitmq would wait for ever to write to a server that sends heartbeats but does not read.
-        const auto milliseconds = static_cast<unsigned>(timeout_.count());
-        setsockopt(
-            amqp_get_sockfd(state()), IPPROTO_TCP, TCP_USER_TIMEOUT, &milliseconds,
-            sizeof milliseconds);
+        platform::limit_time_to_deliver(amqp_get_sockfd(state()), timeout_);
     }
 
     void log_in(const Address& address) {

@@ -2,10 +2,10 @@
 #include "commands/commands.hpp"
 #include "exec/call_channel.hpp"
 #include "exec/script_branch.hpp"
+#include "foundation/platform/system.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <spawn.h>
@@ -27,7 +27,7 @@ namespace {
 using Words = std::vector<std::string>;
 
 // Returns 0, or the error number.
-int spawn_step_command(Words words, const Descriptor& output, pid_t& process) {
+int spawn_step_command(Words words, platform::Descriptor output, pid_t& process) {
     std::vector<char*> arguments;
     for (auto& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
@@ -35,20 +35,17 @@ int spawn_step_command(Words words, const Descriptor& output, pid_t& process) {
     posix_spawn_file_actions_t files;
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO);
-    const int error =
-        posix_spawnp(&process, arguments[0], &files, nullptr, arguments.data(), environ);
+    const int error = posix_spawnp(
+        &process, arguments[0], &files, nullptr, arguments.data(), platform::environment());
     posix_spawn_file_actions_destroy(&files);
     return error;
 }
 
 // The status is as in a shell. Output that is too long returns at once, for the worker to refuse.
 CommandOutput run_step_command(const Words& words) {
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0)
-        throw std::system_error(errno, std::generic_category(), "the step cannot be started");
-    const Descriptor reading(ends[0]);
+    auto [reading, writing] = platform::open_pipe("the step cannot be started");
     pid_t process = 0;
-    if (const int error = spawn_step_command(words, Descriptor(ends[1]), process))
+    if (const int error = spawn_step_command(words, std::move(writing), process))
         return {
             error == ENOENT ? 127 : 126, "",
             fmt::format(

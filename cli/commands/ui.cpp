@@ -1,6 +1,7 @@
 // rowq ui: serves the dashboard and its JSON API.
 #include "commands/commands.hpp"
 #include "dashboard/dashboard.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 #include "listen_option.hpp"
 
 #include <rowq/error.hpp>
@@ -8,7 +9,6 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <semaphore.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -69,13 +69,11 @@ void open_if_reachable(dashboard::LazyAdmin& admin) try {
     print_error(fmt::format("rowq: {}; starting anyway\n", on_one_line(error.what())));
 }
 
-// Returns a semaphore that SIGINT and SIGTERM post. Unlike std::binary_semaphore, it is signal safe.
-sem_t& catch_stop_signals() {
-    static sem_t requests;
-    sem_init(&requests, 0, 0);
-    for (const int signal : {SIGINT, SIGTERM})
-        std::signal(signal, [](int) { sem_post(&requests); });
-    return requests;
+// Returns a flag that SIGINT and SIGTERM set.
+const platform::PollableFlag& catch_stop_signals() {
+    static const auto& requested = *new platform::PollableFlag; // a signal may come during exit()
+    for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { requested.set(); });
+    return requested;
 }
 
 void run_ui(const GlobalOptions& globals, const UiCommand& command) {
@@ -93,7 +91,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     limit_writes_after_stop_signal();
     dashboard::LazyAdmin admin(globals, command.admin);
     open_if_reachable(admin);
-    auto& stop_requested = catch_stop_signals();
+    const auto& stop_requested = catch_stop_signals();
     dashboard::Dashboard site(admin, options);
     const http::Server server(
         endpoint, [&site](const http::Request& request) { return site.handle(request); });
@@ -104,8 +102,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     else if (!globals.quiet)
         print_unbuffered(fmt::format("The dashboard is at {} (Ctrl-C stops it)\n", url));
 
-    while (sem_wait(&stop_requested) != 0) {
-    }
+    stop_requested.wait();
     // The server waits for requests in progress. One that is blocked in the database may be
     // abandoned, because the database rolls back its transaction.
     static_cast<void>(std::signal(SIGALRM, [](int) { _exit(0); }));

@@ -1,8 +1,9 @@
 #include "exec/call_channel.hpp"
 
-#include <poll.h>
+#include "foundation/platform/socket_options.hpp"
+#include "foundation/platform/sockets.hpp"
+
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include <cerrno>
 #include <cstddef>
@@ -17,27 +18,10 @@ namespace {
 
 constexpr const char* channel_closed = "the job's worker has closed the connection";
 
-// `attach` is bind() or connect().
-Descriptor abstract_socket(
-    const std::string& name, int (*attach)(int, const sockaddr*, socklen_t)) {
-    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-    const auto length = name.copy(&address.sun_path[1], sizeof address.sun_path - 1);
-    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + length);
-    Descriptor made(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (made && attach(made.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0)
-        return Descriptor();
-    return made;
-}
-
 } // namespace
 
-Descriptor CallChannel::listen_on(const std::string& name) {
-    auto bound = abstract_socket(name, ::bind);
-    return bound && listen(bound.get(), SOMAXCONN) == 0 ? std::move(bound) : Descriptor();
-}
-
 CallChannel CallChannel::connect_to(const std::string& name) {
-    auto connected = abstract_socket(name, ::connect);
+    auto connected = platform::connect_to_local_listener(name);
     if (!connected)
         throw std::system_error(
             errno, std::generic_category(),
@@ -46,13 +30,11 @@ CallChannel CallChannel::connect_to(const std::string& name) {
     return CallChannel(std::move(connected));
 }
 
-CallChannel::CallChannel(Descriptor connected) : socket_(std::move(connected)) {
-    ucred peer{};
-    socklen_t size = sizeof peer;
-    if (getsockopt(socket_.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
-        peer.uid != geteuid())
+CallChannel::CallChannel(platform::Descriptor connected) : socket_(std::move(connected)) {
+    const auto peer = platform::local_peer(socket_.get());
+    if (!peer || peer->user != geteuid())
         throw std::runtime_error("this command must run as the same user as the job's worker");
-    peer_ = peer.pid;
+    peer_ = peer->process;
 }
 
 void CallChannel::send(const Message& message) const {
@@ -98,10 +80,7 @@ void CallChannel::read_exactly(void* data, std::size_t size) const {
     }
 }
 
-bool CallChannel::closed() const noexcept {
-    pollfd hang_up{socket_.get(), POLLRDHUP, 0};
-    return poll(&hang_up, 1, 0) > 0;
-}
+bool CallChannel::closed() const noexcept { return platform::has_peer_closed(socket_.get()); }
 
 void CallChannel::interrupt() const noexcept { shutdown(socket_.get(), SHUT_RDWR); }
 

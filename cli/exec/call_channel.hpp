@@ -1,14 +1,13 @@
 // The connection between `rowq step` or `rowq job` and the worker that runs their script.
 //
-// The socket has a random name in the abstract namespace, so it needs no writable folder and a killed
-// worker leaves nothing behind. Anyone can reach such a socket, so both ends check the other's user.
+// The socket has a random name. Anyone may be able to reach it, so both ends check the other's user.
 //
 // A message is a list of byte strings. A call is the job's secret, the enclosing step or "", the number of its
 // branch, the call's name and its arguments. Its reply is an exit status, standard output and standard error.
 // For each attempt of a step, the worker first sends an empty list and receives an exit status and the output.
 #pragma once
 
-#include "file_descriptor.hpp"
+#include "foundation/platform/descriptor.hpp"
 
 #include <string>
 #include <vector>
@@ -23,13 +22,11 @@ class CallChannel {
 public:
     using Message = std::vector<std::string>;
 
-    // Returns an empty descriptor on failure.
-    [[nodiscard]] static Descriptor listen_on(const std::string& name);
     // Throws std::runtime_error.
     [[nodiscard]] static CallChannel connect_to(const std::string& name);
 
     // Throws std::runtime_error if the other end belongs to another user.
-    explicit CallChannel(Descriptor connected);
+    explicit CallChannel(platform::Descriptor connected);
 
     // These block, and throw std::runtime_error if the connection is closed.
     void send(const Message& message) const;
@@ -43,7 +40,7 @@ public:
 private:
     void read_exactly(void* data, std::size_t size) const;
 
-    Descriptor socket_;
+    platform::Descriptor socket_;
     pid_t peer_ = 0;
 };
 

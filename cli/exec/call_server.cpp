@@ -2,6 +2,7 @@
 
 #include "duration.hpp"
 #include "exec/script_branch.hpp"
+#include "foundation/platform/system.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
 
@@ -135,8 +136,8 @@ CommandOutput carry_out_wait(
 } // namespace
 
 std::string unguessable_name() {
-    std::array<unsigned char, 16> random{};
-    if (getentropy(random.data(), random.size()) != 0)
+    std::array<std::byte, 16> random{};
+    if (!platform::fill_with_random_bytes(random))
         throw HandlerNotStarted("a command cannot be started: the system has no random numbers");
     return fmt::format("{:02x}", fmt::join(random, ""));
 }
@@ -275,7 +276,7 @@ private:
 CallServer::Registration::Registration(
     CallServer& server, Command& command, std::span<const Delivery> jobs, bool is_batch)
     : server_(server), caller_(std::make_shared<Caller>(jobs, is_batch)) {
-    command.environment[worker_socket_variable] = server.name_;
+    command.environment[worker_socket_variable] = server.listener_.name();
     command.environment[job_secret_variable] = secret_;
     command.environment[step_variable].reset();
     command.kill_switch = &caller_->kill_switch;
@@ -295,15 +296,15 @@ void CallServer::Registration::finish() const {
 }
 
 CallServer::CallServer() {
-    const auto admit = [](Descriptor accepted, auto&) -> std::shared_ptr<CallChannel> {
+    const auto admit = [](platform::Descriptor accepted, auto&) -> std::shared_ptr<CallChannel> {
         try {
             return std::make_shared<CallChannel>(std::move(accepted));
         } catch (const std::runtime_error&) {
             return nullptr; // another user, who sees the connection closed
         }
     };
-    if (listener_)
-        acceptor_.emplace(listener_.get(), 0, admit, std::bind_front(&CallServer::serve, this));
+    if (const auto& socket = listener_.socket())
+        acceptor_.emplace(socket.get(), admit, std::bind_front(&CallServer::serve, this));
 }
 
 void CallServer::serve(const std::shared_ptr<CallChannel>& channel) {

@@ -5,6 +5,7 @@
 #include "acceptor.hpp"
 #include "exec/call_channel.hpp"
 #include "exec/run_command.hpp"
+#include "foundation/platform/sockets.hpp"
 
 #include <rowq/delivery.hpp>
 
@@ -54,8 +55,7 @@ public:
 private:
     void serve(const std::shared_ptr<CallChannel>& channel);
 
-    std::string name_ = "rowq." + unguessable_name();
-    Descriptor listener_ = CallChannel::listen_on(name_);
+    platform::LocalListener listener_{"rowq." + unguessable_name()};
     std::mutex mutex_;
     std::map<std::string, std::shared_ptr<Caller>> callers_; // by secret; guarded by mutex_
     std::optional<Acceptor<CallChannel>> acceptor_;

@@ -2,7 +2,6 @@
 
 #include "standard_streams.hpp"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 
@@ -32,7 +31,7 @@ constexpr std::chrono::milliseconds give_up_interval{500};
 } // namespace
 
 struct OutputRelay::State {
-    Descriptor pipe;
+    platform::Descriptor pipe;
     Options options;
     std::mutex mutex; // guards what follows, `options.log`, and reads from the pipe
     std::condition_variable progressed;
@@ -101,7 +100,7 @@ struct OutputRelay::State {
             bytes_passed = bytes_read;
             progressed.notify_all();
             if (status != Status::failed) continue;
-            pipe = Descriptor();
+            pipe = platform::Descriptor();
             return;
         }
     }
@@ -109,12 +108,10 @@ struct OutputRelay::State {
 
 OutputRelay::OutputRelay(Options options) : state_(std::make_shared<State>()) {
     state_->options = std::move(options);
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0)
-        throw std::system_error(errno, std::generic_category(), "a command cannot be started");
-    state_->pipe = Descriptor(ends[0]);
-    input_ = Descriptor(ends[1]);
-    fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    auto [read_end, write_end] = platform::open_pipe("a command cannot be started");
+    state_->pipe = std::move(read_end);
+    input_ = std::move(write_end);
+    platform::set_nonblocking(state_->pipe.get());
     std::thread([state = state_] { state->copy_until_closed(); }).detach();
 }
 

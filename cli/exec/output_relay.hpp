@@ -2,7 +2,7 @@
 // tell which job has printed a line. So it writes to pipes, and the worker passes their contents on.
 #pragma once
 
-#include "file_descriptor.hpp"
+#include "foundation/platform/descriptor.hpp"
 
 #include <rowq/log.hpp>
 
@@ -47,7 +47,7 @@ public:
     OutputRelay& operator=(const OutputRelay&) = delete;
 
     // Returns the pipe's write end, for the command. Call once.
-    [[nodiscard]] Descriptor take_input() noexcept { return std::move(input_); }
+    [[nodiscard]] platform::Descriptor take_input() noexcept { return std::move(input_); }
 
     // Waits until the output so far has been passed on, or until `give_up` returns true. Does not
     // wait for the pipe to be closed.
@@ -56,7 +56,7 @@ public:
 private:
     struct State;
     std::shared_ptr<State> state_;
-    Descriptor input_;
+    platform::Descriptor input_;
 };
 
 } // namespace rowq::cli

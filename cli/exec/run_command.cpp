@@ -3,16 +3,20 @@
 
 #include "exec/kill_session.hpp"
 #include "exec/output_relay.hpp"
-#include "exec/spawn.hpp"
+#include "foundation/platform/files.hpp"
+#include "foundation/platform/processes.hpp"
+#include "foundation/platform/system.hpp"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <stdexcept>
 #include <system_error>
+#include <vector>
 
 namespace rowq::cli {
 
@@ -32,23 +36,73 @@ ProcessState state_of_process(pid_t process) {
     return info.si_status == 0 ? ProcessState::succeeded : ProcessState::failed;
 }
 
-// Returns the write end.
-Descriptor open_output_pipe(Descriptor& read_end) {
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0)
-        throw std::system_error(errno, std::generic_category(), "a command cannot be started");
-    read_end = Descriptor(ends[0]);
-    return Descriptor(ends[1]);
+// Returns this process's environment with the command's variables added, replaced or removed.
+std::vector<std::string> merged_environment(const Command& command) {
+    constexpr std::size_t max_variable = 131'072; // Linux's limit, including the name and NUL
+    std::vector<std::string> merged;
+    for (char** entry = platform::environment(); *entry != nullptr; ++entry) {
+        const std::string_view text(*entry);
+        if (!command.environment.contains(std::string(text.substr(0, text.find('=')))))
+            merged.emplace_back(text);
+    }
+    for (const auto& [name, value] : command.environment) {
+        if (value) merged.push_back(name + "=" + *value);
+    }
+    for (const auto& variable : merged) {
+        if (variable.size() >= max_variable)
+            throw std::runtime_error(
+                "the job's " + variable.substr(0, variable.find('=')) +
+                " is longer than the 128 KiB limit for an environment variable");
+    }
+    return merged;
+}
+
+// Returns the process, whose id is also that of its session. An empty `output` is inherited.
+//
+// The input is a file. A pipe would be unsafe: if the worker died while writing, the command would
+// mistake the truncated payload for a complete one.
+pid_t start_command(
+    const Watchdog& watchdog, const Command& command, const platform::Descriptor& output,
+    const platform::Descriptor& error_output) {
+    const auto input = platform::read_only_file(command.input);
+    if (!input)
+        throw std::system_error(
+            errno, std::generic_category(), "cannot store the payload for the command's stdin");
+    const auto [process, error] = platform::spawn(
+        {.text = command.shell_text,
+         .environment = merged_environment(command),
+         .cwd = command.cwd,
+         .input = input.get(),
+         .output = output.get(),
+         .error_output = error_output.get(),
+         .first_private_descriptor = watchdog.first_private_fd(),
+         .has_own_session = true,
+         .announce_to = watchdog.pipe()});
+    if (error == 0) return process;
+    if (process > 0) {
+        watchdog.unregister(process);
+        waitpid(process, nullptr, 0);
+    }
+    throw std::system_error(
+        error, std::generic_category(),
+        "a command cannot be started" + (command.cwd.empty() ? "" : " in " + command.cwd));
+}
+
+// How long to wait before looking again whether a command has exited, if the system cannot report
+// that. This delays a job by at most a tenth of its time.
+std::chrono::milliseconds exit_check_interval(std::chrono::steady_clock::duration time_so_far) {
+    const auto tenth = std::chrono::floor<std::chrono::milliseconds>(time_so_far / 10);
+    return std::clamp(tenth, 1ms, check_interval);
 }
 
 // Closes the pipe at its end, or if output that is needed is too long.
-void read_some_output(Descriptor& pipe, const Command& command, CommandResult& end) {
+void read_some_output(platform::Descriptor& pipe, const Command& command, CommandResult& end) {
     std::array<char, 16'384> buffer{};
     const auto size = ::read(pipe.get(), buffer.data(), buffer.size());
     if (size < 0) return;
     end.output_too_long |= end.output.size() + static_cast<std::size_t>(size) > command.max_output;
     if (size == 0 || (end.output_too_long && command.needs_all_output))
-        pipe = Descriptor();
+        pipe = platform::Descriptor();
     else if (!end.output_too_long)
         end.output.append(buffer.data(), static_cast<std::size_t>(size));
 }
@@ -86,18 +140,21 @@ CommandResult run_command(
     OutputRelay stderr_relay(relay_to_stderr(command, "stderr"));
     std::optional<OutputRelay> stdout_relay;
     CommandResult end;
-    Descriptor captured, output;
+    platform::Descriptor captured, output;
     if (command.max_output) {
         end.output.reserve(*command.max_output); // nothing may throw while the command runs
-        output = open_output_pipe(captured);
+        auto pipe = platform::open_pipe("a command cannot be started");
+        captured = std::move(pipe.read_end);
+        output = std::move(pipe.write_end);
     } else if (auto options = relay_of_stdout(command)) {
         output = stdout_relay.emplace(std::move(*options)).take_input();
     }
     std::unique_lock switch_lock(command.kill_switch->mutex);
-    const auto [process, ended] = spawn(watchdog, command, output, stderr_relay.take_input());
+    const pid_t process = start_command(watchdog, command, output, stderr_relay.take_input());
     command.kill_switch->session = process;
     switch_lock.unlock();
-    output = Descriptor();
+    output = platform::Descriptor();
+    const auto ended = platform::exit_descriptor(process);
     const auto started = Clock::now();
     const auto is_overdue = [&] {
         return command.timeout && Clock::now() - started >= *command.timeout;
@@ -111,7 +168,8 @@ CommandResult run_command(
         if (has_ended && (kill_at || !command.end_calls())) break;
         std::array<pollfd, 2> events{
             {{runs ? ended.get() : -1, POLLIN, 0}, {captured.get(), POLLIN, 0}}};
-        poll(events.data(), events.size(), static_cast<int>(check_interval.count()));
+        const auto timeout = ended ? check_interval : exit_check_interval(Clock::now() - started);
+        poll(events.data(), events.size(), static_cast<int>(timeout.count()));
         if (events[0].revents != 0) continue;
         if (events[1].revents != 0) read_some_output(captured, command, end);
         const auto now = Clock::now();

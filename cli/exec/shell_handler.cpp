@@ -179,7 +179,8 @@ public:
     [[nodiscard]] std::optional<Outcome> read() const {
         struct stat status {};
         if (lstat(path_.c_str(), &status) != 0) return std::nullopt;
-        const Descriptor file(open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+        const platform::Descriptor file(
+            open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
         std::array<char, 256> buffer{};
         const auto size = file ? ::read(file.get(), buffer.data(), buffer.size()) : -1;
         if (size < 0 || status.st_uid != geteuid())

@@ -3,19 +3,13 @@
 
 #include "exec/kill_session.hpp"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <sys/eventfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
-#include <cstdlib>
-#include <memory>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -43,23 +37,11 @@ namespace {
     _exit(0);
 }
 
-unsigned highest_descriptor_plus_one() {
-    int highest = STDERR_FILENO;
-    const std::unique_ptr<DIR, int (*)(DIR*)> files(opendir("/proc/self/fd"), closedir);
-    while (const dirent* entry = files ? readdir(files.get()) : nullptr)
-        highest = std::max(highest, std::atoi(entry->d_name));
-    return static_cast<unsigned>(highest) + 1;
-}
-
 } // namespace
 
-Watchdog::Watchdog() : first_private_fd_(highest_descriptor_plus_one()) {
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0)
-        throw std::system_error(
-            errno, std::generic_category(), "cannot create the watchdog's pipe");
-    const Descriptor read_end(ends[0]);
-    pipe_ = Descriptor(ends[1]);
+Watchdog::Watchdog() : first_private_fd_(platform::end_of_descriptors()) {
+    auto [read_end, write_end] = platform::open_pipe("cannot create the watchdog's pipe");
+    pipe_ = std::move(write_end);
     std::signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard exit statuses
     process_ = fork();
     if (process_ < 0)
@@ -71,7 +53,7 @@ Watchdog::Watchdog() : first_private_fd_(highest_descriptor_plus_one()) {
 }
 
 Watchdog::~Watchdog() {
-    pipe_ = Descriptor();
+    pipe_ = platform::Descriptor();
     waitpid(process_, nullptr, 0);
 }
 
@@ -80,13 +62,11 @@ void Watchdog::unregister(pid_t session) const noexcept {
     [[maybe_unused]] const auto written = write(pipe_.get(), &message, sizeof message);
 }
 
-// The write end of a pipe reports an event only when its reader has died.
-WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action)
-    : stopped_(eventfd(0, EFD_CLOEXEC)) {
-    if (!stopped_)
-        throw std::system_error(errno, std::generic_category(), "cannot monitor the watchdog");
+// The write end of a pipe is never readable, so it reports an event only when its reader has died.
+// macOS would not report that to a poll() that asks for no event.
+WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action) {
     thread_ = std::thread([this, pipe = watchdog.pipe(), on_death = std::move(action)] {
-        std::array<pollfd, 2> events{{{pipe, 0, 0}, {stopped_.get(), POLLIN, 0}}};
+        std::array<pollfd, 2> events{{{pipe, POLLIN, 0}, {stopped_.descriptor(), POLLIN, 0}}};
         while (poll(events.data(), events.size(), -1) < 0 && errno == EINTR) {
         }
         if (events[0].revents != 0) on_death();
@@ -94,7 +74,7 @@ WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()>
 }
 
 WatchdogMonitor::~WatchdogMonitor() {
-    eventfd_write(stopped_.get(), 1);
+    stopped_.set();
     thread_.join();
 }
 

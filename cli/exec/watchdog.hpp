@@ -1,7 +1,8 @@
 // Kills running commands when their worker dies.
 #pragma once
 
-#include "file_descriptor.hpp"
+#include "foundation/platform/descriptor.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 
 #include <sys/types.h>
 
@@ -25,11 +26,11 @@ public:
     void unregister(pid_t session) const noexcept;
 
     // File descriptors from this number upwards were opened by this process, not inherited.
-    [[nodiscard]] unsigned first_private_fd() const noexcept { return first_private_fd_; }
+    [[nodiscard]] int first_private_fd() const noexcept { return first_private_fd_; }
 
 private:
-    unsigned first_private_fd_;
-    Descriptor pipe_;
+    int first_private_fd_;
+    platform::Descriptor pipe_;
     pid_t process_ = -1;
 };
 
@@ -43,7 +44,7 @@ public:
     WatchdogMonitor& operator=(const WatchdogMonitor&) = delete;
 
 private:
-    Descriptor stopped_; // an eventfd
+    platform::PollableFlag stopped_;
     std::thread thread_;
 };
 

@@ -152,10 +152,12 @@ Endpoint to_endpoint(const sockaddr* address, socklen_t size) {
     return endpoint;
 }
 
-// Owns a non-blocking socket.
+// Owns a socket, and makes it non-blocking.
 class Socket {
 public:
-    explicit Socket(Descriptor descriptor) noexcept : owned_(std::move(descriptor)) {}
+    explicit Socket(platform::Descriptor descriptor) noexcept : owned_(std::move(descriptor)) {
+        if (owned_) platform::set_nonblocking(get());
+    }
 
     [[nodiscard]] int get() const noexcept { return owned_.get(); }
 
@@ -197,13 +199,12 @@ public:
     void interrupt() const noexcept { shutdown(get(), SHUT_RDWR); }
 
 private:
-    Descriptor owned_;
+    platform::Descriptor owned_;
 };
 
 Socket listen_on(const Endpoint& endpoint) {
     const auto address = look_up(endpoint.address, endpoint.port);
-    Socket listener(
-        Descriptor(socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)));
+    Socket listener(platform::open_stream_socket(address->ai_family));
     const int on = 1;
     if (listener.get() < 0 ||
         setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
@@ -346,16 +347,14 @@ public:
           endpoint_(local_endpoint(socket_)),
           handler_(std::move(handler)),
           limits_(limits),
-          acceptor_(
-              socket_.get(), SOCK_NONBLOCK, std::bind_front(&Listener::admit, this),
-              &Connection::serve) {}
+          acceptor_(socket_.get(), std::bind_front(&Listener::admit, this), &Connection::serve) {}
 
     [[nodiscard]] const Endpoint& endpoint() const noexcept { return endpoint_; }
 
 private:
     using Clients = Acceptor<Connection>::Clients;
 
-    std::shared_ptr<Connection> admit(Descriptor accepted, Clients& clients) const {
+    std::shared_ptr<Connection> admit(platform::Descriptor accepted, Clients& clients) const {
         Socket client(std::move(accepted));
         if (clients.size() < limits_.connections || evict_one(clients))
             return std::make_shared<Connection>(std::move(client), handler_, limits_);

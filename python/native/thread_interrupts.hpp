@@ -3,12 +3,12 @@
 #pragma once
 
 #include <nanobind/nanobind.h>
-#include <semaphore.h>
 
-#include <cerrno>
-#include <cmath>
-#include <ctime>
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
 #include <map>
+#include <mutex>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -17,13 +17,35 @@ namespace rowq::python::interrupts {
 
 using ThreadId = unsigned long;
 
+// A thread that is in wakeable_sleep(). Its mutex stands in for the GIL.
+struct Sleeper {
+    std::mutex mutex;
+    std::condition_variable changed;
+    bool is_woken = false;
+
+    void wake() {
+        const std::lock_guard lock(mutex);
+        is_woken = true;
+        changed.notify_one();
+    }
+    void sleep_until(std::chrono::steady_clock::time_point end) {
+        auto* const saved = PyEval_SaveThread();
+        {
+            std::unique_lock lock(mutex);
+            changed.wait_until(lock, end, [&] { return is_woken; });
+        }
+        PyEval_RestoreThread(saved);
+    }
+};
+
 struct State {
     std::set<ThreadId> raised_in;
-    std::map<ThreadId, sem_t> sleepers;
+    std::map<ThreadId, Sleeper> sleepers;
     PyCFunction original_sleep = nullptr;
 };
 inline State& state = *new State; // daemon threads outlive static objects
 inline thread_local bool has_wakeable_sleep = false;
+inline thread_local bool runs_signal_handlers = false; // only the main thread does
 
 // Returns false, without raising, if the thread has left the frame that the caller has examined.
 inline bool raise_in_thread(ThreadId thread, nanobind::handle frame, nanobind::handle type) {
@@ -34,7 +56,7 @@ inline bool raise_in_thread(ThreadId thread, nanobind::handle frame, nanobind::h
     if (PyDict_GetItem(frames.ptr(), nanobind::int_(thread).ptr()) != frame.ptr()) return false;
     PyThreadState_SetAsyncExc(thread, type.ptr());
     state.raised_in.insert(thread);
-    if (state.sleepers.contains(thread)) sem_post(&state.sleepers.at(thread));
+    if (state.sleepers.contains(thread)) state.sleepers.at(thread).wake();
     return true;
 }
 
@@ -49,30 +71,31 @@ inline PyObject* wakeable_sleep(PyObject* module, PyObject* duration) {
     const bool applies = has_wakeable_sleep && (PyFloat_Check(duration) || PyLong_Check(duration));
     const double seconds = applies ? PyFloat_AsDouble(duration) : 0;
     PyErr_Clear();
-    if (!(seconds > 0.1 && seconds < 9e9)) return state.original_sleep(module, duration);
+    if (!(seconds > 0.1 && seconds < 1e9)) return state.original_sleep(module, duration);
 
-    timespec end{};
-    clock_gettime(CLOCK_MONOTONIC, &end);
-    const auto nanoseconds = end.tv_nsec + std::llround(seconds * 1e9);
-    end = {end.tv_sec + nanoseconds / 1'000'000'000, nanoseconds % 1'000'000'000};
+    using Clock = std::chrono::steady_clock;
+    const auto end =
+        Clock::now() + std::chrono::ceil<Clock::duration>(std::chrono::duration<double>(seconds));
     const auto thread = PyThread_get_thread_ident();
-    for (;;) {
-        sem_t* const woken = &state.sleepers[thread];
-        sem_init(woken, 0, 0);
-        auto* const saved = PyEval_SaveThread();
-        const bool got_signal = sem_clockwait(woken, CLOCK_MONOTONIC, &end) != 0 && errno == EINTR;
-        PyEval_RestoreThread(saved);
-        const bool goes_on = got_signal && sem_trywait(woken) != 0;
+    while (Clock::now() < end) {
+        Sleeper& sleeper = state.sleepers[thread];
+        // A signal does not end the wait for a condition variable.
+        const auto next_check = Clock::now() + std::chrono::milliseconds(50);
+        sleeper.sleep_until(runs_signal_handlers ? std::min(end, next_check) : end);
+        const bool was_woken = sleeper.is_woken;
         state.sleepers.erase(thread);
-        if (!goes_on) return Py_NewRef(Py_None);
+        if (was_woken) break;
         if (PyErr_CheckSignals() != 0) return nullptr;
     }
+    return Py_NewRef(Py_None);
 }
 
 // Applies to the calling thread. It replaces the C function behind time.sleep() and not the
 // attribute, which modules have copied with `from time import sleep`.
 inline void make_sleep_wakeable() {
     if (std::exchange(has_wakeable_sleep, true)) return;
+    const auto threading = nanobind::module_::import_("threading");
+    runs_signal_handlers = threading.attr("current_thread")().is(threading.attr("main_thread")());
     const auto* time = PyModule_GetDef(nanobind::module_::import_("time").ptr());
     if (time == nullptr || state.original_sleep != nullptr) return PyErr_Clear();
     for (auto* method = time->m_methods; method->ml_name != nullptr; ++method) {

@@ -1,5 +1,7 @@
 #include "worker.hpp"
 
+#include "foundation/platform/memory.hpp"
+
 #include <rowq/schedule.hpp>
 
 #include <nlohmann/json.hpp>
@@ -8,7 +10,6 @@
 #include <sysexits.h>
 
 #include <csignal>
-#include <fstream>
 #include <thread>
 
 namespace rowq::python {
@@ -20,12 +21,6 @@ namespace {
 constexpr auto settlement_time = 5s; // for the last outcomes to commit
 constexpr auto cleanup_time = 1s;    // after the grace period, for the tasks that are interrupted
 constexpr Milliseconds max_gil_wait = 2s; // beyond that, a task is taken to hold the GIL
-
-std::size_t resident_bytes() {
-    std::int64_t total = 0, resident = 0;
-    std::ifstream("/proc/self/statm") >> total >> resident;
-    return static_cast<std::size_t>(resident * sysconf(_SC_PAGESIZE));
-}
 
 } // namespace
 
@@ -285,7 +280,7 @@ std::string Worker::failure_of(const Job& job) const {
 
 // What finished jobs have leaked is no reason to interrupt the running ones. Further growth is.
 void Worker::check_memory() {
-    const auto limit = settings_.max_memory, used = limit > 0 ? resident_bytes() : 0;
+    const auto limit = settings_.max_memory, used = limit > 0 ? platform::resident_bytes() : 0;
     if (used <= limit || received_ == 0 || grace_is_over()) return;
     const auto text = "the process uses " + std::to_string(used >> 20U) +
                       " MiB of memory, and its limit is " + std::to_string(limit >> 20U) + " MiB";

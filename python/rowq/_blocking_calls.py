@@ -78,12 +78,19 @@ def _may_wait_for_process(frame: FrameType) -> bool:
     return module_of(frame) in ("subprocess", "selectors")
 
 
+def _children_of(pid: int) -> list[str]:
+    if sys.platform != "linux":
+        listed = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True)
+        return listed.stdout.split()
+    listings = Path(f"/proc/{pid}/task").glob("*/children")
+    return [child for listing in listings for child in listing.read_text().split()]
+
+
 def _kill_tree(pid: int) -> None:
     children: list[str] = []
     with contextlib.suppress(OSError):
         os.kill(pid, signal.SIGSTOP)  # so that it starts no more
-        for listing in Path(f"/proc/{pid}/task").glob("*/children"):
-            children += listing.read_text().split()
+        children = _children_of(pid)
     for child in children:
         _kill_tree(int(child))
     with contextlib.suppress(OSError):

@@ -1,5 +1,6 @@
 // Tests the input, signals and file descriptors of --exec commands, even if the worker dies.
 #include "cli/program_fixture.hpp"
+#include "foundation/platform/system.hpp"
 #include "support/paths.hpp"
 
 #include <algorithm>
@@ -15,7 +16,7 @@ protected:
         "head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q";
 
     // Returns a command prefix that makes a system call fail with `error`. `what` is
-    // "memory_files", "file_watches" or "commands".
+    // described in processes/refusing_kernel.cpp.
     [[nodiscard]] static std::string refused(const std::string& what, int error) {
         return helper_program("refusing_kernel") + " " + what + " " + std::to_string(error) + " ";
     }
@@ -125,8 +126,8 @@ TEST_P(Commands, start_with_default_signal_handling) {
 
 TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
     static_cast<void>(run("rowq push -q x"));
-    const std::vector<std::pair<std::string, int>> wants{
-        {"memory_files", EMFILE}, {"commands", EAGAIN}, {"commands", ENOMEM}};
+    std::vector<std::pair<std::string, int>> wants{{"commands", EAGAIN}, {"commands", ENOMEM}};
+    if (platform::is_linux_variant()) wants.emplace_back("memory_files", EMFILE);
     for (const auto& [what, error] : wants) {
         const std::string log = "log" + std::to_string(error);
         const auto worker = start(
@@ -166,6 +167,15 @@ TEST_P(Commands, inherit_no_file_of_their_worker) {
     EXPECT_EQ(run(work("--drain --exec " + command)).status, 0);
     ASSERT_EQ(lines("seen").size(), 2U);
     EXPECT_EQ(lines("seen")[0], lines("seen")[1]);
+}
+
+TEST_P(Commands, run_on_an_old_kernel) {
+    static_cast<void>(run("rowq push -q x"));
+    const auto ended =
+        run(refused("newer_calls", ENOSYS) +
+            work("--drain --max-attempts 1 --exec 'cat >>seen; echo >>seen'"));
+    EXPECT_EQ(ended.status, 0) << ended.err;
+    EXPECT_EQ(lines("seen"), std::vector<std::string>{"x"}) << ended.err;
 }
 
 }} // namespace rowq::test

@@ -1,5 +1,6 @@
 // The CLI falls back to polling when it cannot watch an SQLite file with inotify.
 #include "cli/program_fixture.hpp"
+#include "foundation/platform/system.hpp"
 #include "support/paths.hpp"
 
 #include <algorithm>
@@ -15,6 +16,7 @@ ROWQ_CASES(WithoutInotify, cases_where([](const Case& c) {
            }));
 
 TEST_P(WithoutInotify, files_are_polled_with_one_warning) {
+    if (!platform::is_linux_variant()) GTEST_SKIP() << "only the Linux variant uses inotify";
     const auto worker = start(
         "exec " + helper_program("refusing_kernel") + " file_watches " + std::to_string(EMFILE) +
         " " + work("--exec 'echo >>seen' 2>log"));

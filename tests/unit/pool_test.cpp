@@ -328,7 +328,7 @@ TEST(Pool, waits_for_its_own_connection_if_the_server_is_full) {
 TEST(Pool, uses_a_lent_connection_only_briefly_and_in_turn_with_its_lender) {
     Log log, lent;
     Pool pool(make_in(log), 5, 1min);
-    detail::EventFd used;
+    platform::PollableFlag used;
     std::optional<Pool::Loan> loan(std::in_place, pool, make_in(lent)(), used);
     const auto unbounded = pool.acquire_for({});
     auto brief = pool.acquire_for({.lock = 1ms});

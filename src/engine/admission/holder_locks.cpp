@@ -1,8 +1,7 @@
 #include "engine/admission/holder_locks.hpp"
 
 #include "foundation/base/value_conversions.hpp"
-
-#include <poll.h>
+#include "foundation/platform/socket_options.hpp"
 
 #include <utility>
 
@@ -60,8 +59,7 @@ bool HolderLocks::try_lock(LimitLedger& ledger) try {
 // After a failover, the session may live on while the pool uses another server. So a lock is checked
 // through the pool, as other processes do. The session's own statement keeps it from timing out.
 bool HolderLocks::session_is_intact(LimitLedger& ledger) try {
-    pollfd socket{session_->socket(), POLLRDHUP, 0};
-    if (::poll(&socket, 1, 0) > 0) return false;
+    if (platform::has_peer_closed(session_->socket())) return false;
     const Time now = Time::clock::now();
     if (now < next_check_) return true;
     next_check_ = now + 1s;

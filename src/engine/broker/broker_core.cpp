@@ -411,7 +411,7 @@ void BrokerCore::stop_services() {
 }
 
 void BrokerCore::run() {
-    const broker::SignalGuard guard(stop_requested_.descriptor());
+    const broker::SignalGuard guard(stop_requested_);
     if (start_when_server_has_room()) stop_requested_.wait();
     stop();
 }

@@ -78,7 +78,9 @@ public:
     [[nodiscard]] std::deque<consume::SubscriptionConfig> subscriptions();
     void keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer);
     [[nodiscard]] const broker::Consumers& consumers() const noexcept { return consumers_; }
-    [[nodiscard]] const EventFd& stop_requested() const noexcept { return stop_requested_; }
+    [[nodiscard]] const platform::PollableFlag& stop_requested() const noexcept {
+        return stop_requested_;
+    }
 
     // For the component. set_component() must be the first call.
     void set_component(std::unique_ptr<broker::Component> component) {
@@ -121,7 +123,7 @@ private:
     BrokerConfig options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<notify::Notifier> notifier_;
-    EventFd stop_requested_; // also set by the signal handler
+    platform::PollableFlag stop_requested_; // also set by the signal handler
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
     admission::HolderLocks holder_locks_;

@@ -137,7 +137,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
     const bool database_changed = occasion == Occasion::external_write;
     // By the text of their statement and, if that checks only one queue, by its name.
     std::map<std::pair<std::string_view, std::string_view>, Group> groups;
-    const auto now = EventFd::Time::clock::now();
+    const auto now = platform::PollableFlag::Time::clock::now();
     for (const auto& consumer : consumers_) {
         const auto request = consumer->poll_request();
         if (!request) {

@@ -3,7 +3,7 @@
 
 #include "engine/consume/consumer.hpp"
 #include "engine/control/table_poll.hpp"
-#include "foundation/base/event_fd.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 #include "foundation/runtime/service.hpp"
 #include "storage/db/database.hpp"
 
@@ -55,7 +55,7 @@ private:
     const control::TablePolls tables_;
     std::set<std::string_view> failing_tables_; // their last poll for due jobs has failed
     std::unique_ptr<db::CommitWatcher> changes_;
-    EventFd stopped_;
+    platform::PollableFlag stopped_;
     const std::optional<sql::Statement> read_only_ = sql::dialect_for(database_.kind()).read_only();
     Time last_read_only_check_ = Time::clock::now();
     unsigned polls_since_probe_ = 0;

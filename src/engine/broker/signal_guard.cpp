@@ -1,12 +1,11 @@
 // Forwards SIGINT and SIGTERM to running brokers. To be async-signal-safe, the signal handler
-// communicates only through atomics and eventfds.
+// communicates only through atomics and pipes.
 #include "engine/broker/signal_guard.hpp"
 
 #include "storage/db/fork.hpp"
 
 #include <rowq/error.hpp>
 
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include <cerrno>
 #include <csignal>
 #include <mutex>
+#include <thread>
 
 namespace rowq::detail::broker {
 
@@ -25,8 +25,9 @@ constexpr std::array signals{SIGINT, SIGTERM};
 
 // This state is global so that the signal handler can reach it. It is unused while no broker runs.
 struct SignalGuardMutex : std::mutex {};
-std::atomic<pid_t> signal_owner{0}; // the process that `stop_events` belongs to
-std::array<std::atomic<int>, max_brokers> stop_events{}; // descriptor + 1; 0: free
+std::atomic<pid_t> signal_owner{0}; // the process that `stop_flags` belongs to
+std::array<std::atomic<const platform::PollableFlag*>, max_brokers> stop_flags{}; // null: free
+std::atomic<int> running_handlers{0}; // on any thread; they may be using a flag
 std::atomic<int> signal_count{0};
 std::array<struct sigaction, signals.size()> old_actions{};
 
@@ -38,9 +39,10 @@ bool is_handled_here(int signal) {
     return current.sa_handler == on_signal;
 }
 
-// A forked child shares the parent's eventfds: its signals must not stop the parent's brokers.
+// A forked child shares the parent's pipes: its signals must not stop the parent's brokers.
 void drop_inherited_handlers() {
-    for (auto& event : stop_events) event = 0;
+    for (auto& flag : stop_flags) flag = nullptr;
+    running_handlers = 0;
     for (std::size_t i = 0; i < signals.size(); ++i) {
         if (is_handled_here(signals[i])) sigaction(signals[i], &old_actions[i], nullptr);
     }
@@ -58,31 +60,33 @@ void on_signal(int signal) {
         std::signal(signal, SIG_DFL);
         std::raise(signal);
     }
-    for (auto& event : stop_events) {
-        if (const int descriptor = event - 1; descriptor >= 0) eventfd_write(descriptor, 1);
+    ++running_handlers;
+    for (const platform::PollableFlag* stop : stop_flags) {
+        if (stop != nullptr) stop->set();
     }
+    --running_handlers;
     errno = saved;
 }
 
 bool no_guards() {
     return std::all_of(
-        stop_events.begin(), stop_events.end(), [](const auto& e) { return e == 0; });
+        stop_flags.begin(), stop_flags.end(), [](const auto& e) { return e == nullptr; });
 }
 
 } // namespace
 
-SignalGuard::SignalGuard(int descriptor) {
+SignalGuard::SignalGuard(const platform::PollableFlag& stop) {
     const std::lock_guard lock(db::process_local<SignalGuardMutex>());
     if (signal_owner != getpid()) drop_inherited_handlers();
     signal_owner = getpid();
     const bool first = no_guards();
-    const auto free = std::find(stop_events.begin(), stop_events.end(), 0);
-    if (free == stop_events.end())
+    const auto free = std::find(stop_flags.begin(), stop_flags.end(), nullptr);
+    if (free == stop_flags.end())
         throw Error(
             ErrorCode::invalid_config,
             "at most 16 brokers can be in run() at once: use start() and stop()");
-    *free = descriptor + 1;
-    slot_ = static_cast<int>(free - stop_events.begin());
+    *free = &stop;
+    slot_ = static_cast<int>(free - stop_flags.begin());
     if (!first) return;
     signal_count = 0;
     struct sigaction action {};
@@ -95,7 +99,8 @@ SignalGuard::SignalGuard(int descriptor) {
 
 SignalGuard::~SignalGuard() {
     const std::lock_guard lock(db::process_local<SignalGuardMutex>());
-    stop_events[static_cast<std::size_t>(slot_)] = 0;
+    stop_flags[static_cast<std::size_t>(slot_)] = nullptr;
+    while (running_handlers > 0) std::this_thread::yield();
     if (!no_guards()) return;
     for (std::size_t i = 0; i < signals.size(); ++i)
         sigaction(signals[i], &old_actions[i], nullptr);

@@ -1,14 +1,16 @@
 // Handles SIGINT and SIGTERM during Broker::run().
 #pragma once
 
+#include "foundation/platform/pollable_flag.hpp"
+
 namespace rowq::detail::broker {
 
-// While a guard exists, the first signal makes `descriptor` (an eventfd) readable, and a second one
-// terminates the process with the default action. If there are several guards, all are notified.
-// Destroying the last guard restores the previous signal handlers.
+// While a guard exists, the first signal sets `stop`, and a second one terminates the process with
+// the default action. If there are several guards, all are notified. Destroying the last guard
+// restores the previous signal handlers.
 class SignalGuard {
 public:
-    explicit SignalGuard(int descriptor);
+    explicit SignalGuard(const platform::PollableFlag& stop);
     ~SignalGuard();
     SignalGuard(const SignalGuard&) = delete;
     SignalGuard& operator=(const SignalGuard&) = delete;

@@ -1,54 +1,15 @@
-// Detects hang-ups with epoll, which lets each job add and remove a socket without waking the
-// monitor's thread.
 #include "engine/claim/disconnect_monitor.hpp"
 
-#include <rowq/error.hpp>
-
-#include <sys/epoll.h>
-#include <unistd.h>
-
-#include <array>
-#include <cerrno>
-#include <system_error>
 #include <utility>
 
 namespace rowq::detail::claim {
 
-namespace {
+DisconnectMonitor::DisconnectMonitor() : thread_([this] { run(); }) {}
 
-constexpr std::uint32_t hang_ups = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLONESHOT;
-
-bool control(int epoll, int operation, int socket, std::uint32_t events, std::uint64_t id) {
-    epoll_event event{};
-    event.events = events;
-    event.data.u64 = id;
-    return epoll_ctl(epoll, operation, socket, &event) == 0;
-}
-
-} // namespace
-
-DisconnectMonitor::DisconnectMonitor() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {
-    try {
-        // Id 0 is reserved for the stop event.
-        if (epoll_ < 0 || !control(epoll_, EPOLL_CTL_ADD, stopped_.descriptor(), EPOLLIN, 0)) {
-            const std::error_code error(errno, std::generic_category());
-            const char* const hint = error.value() == EMFILE ? "; raise the limit (ulimit -n)" : "";
-            throw Error(ErrorCode::connect, "cannot set up epoll: " + error.message() + hint);
-        }
-        thread_ = std::jthread([this] { run(); });
-    } catch (...) {
-        if (epoll_ >= 0) close(epoll_);
-        throw;
-    }
-}
-
-DisconnectMonitor::~DisconnectMonitor() {
-    stop();
-    close(epoll_);
-}
+DisconnectMonitor::~DisconnectMonitor() { stop(); }
 
 void DisconnectMonitor::stop() noexcept {
-    stopped_.set();
+    sockets_->stop();
     if (thread_.joinable()) thread_.join();
 }
 
@@ -56,7 +17,7 @@ DisconnectMonitor::WatchId DisconnectMonitor::watch(int socket, std::function<vo
     if (socket < 0) return 0;
     const std::lock_guard lock(mutex_);
     watched_[++last_id_] = {socket, std::move(on_hang_up)};
-    control(epoll_, EPOLL_CTL_ADD, socket, hang_ups, last_id_);
+    sockets_->watch(last_id_, socket);
     return last_id_;
 }
 
@@ -73,27 +34,19 @@ void DisconnectMonitor::resume(WatchId id, std::function<void()> on_hang_up) {
     auto& watched = found->second;
     watched.on_hang_up = std::move(on_hang_up);
     if (std::exchange(watched.hung_up, false)) // rearm to report a hang-up missed while paused
-        control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, id);
+        sockets_->watch(id, watched.socket);
 }
 
 void DisconnectMonitor::unwatch(WatchId id, bool closed) noexcept {
     const std::lock_guard lock(mutex_);
     const auto found = watched_.find(id);
     if (found == watched_.end()) return;
-    if (!closed) control(epoll_, EPOLL_CTL_DEL, found->second.socket, 0, id);
+    sockets_->unwatch(id, closed ? -1 : found->second.socket);
     watched_.erase(found);
 }
 
 void DisconnectMonitor::run() noexcept {
-    std::array<epoll_event, 16> events;
-    for (;;) {
-        const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), -1);
-        for (int i = 0; i < count; ++i) {
-            const WatchId id = events[static_cast<std::size_t>(i)].data.u64;
-            if (id == 0) return;
-            hang_up(id);
-        }
-    }
+    while (const auto id = sockets_->next()) hang_up(*id);
 }
 
 // Runs the callback outside the mutex: it may call user code that settles a job, which in turn

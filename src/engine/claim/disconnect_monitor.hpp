@@ -1,10 +1,11 @@
-// Detects immediately when the server closes a session that holds a row lock or advisory lock.
+// Detects when the server closes a session that holds a row lock or advisory lock.
 #pragma once
 
-#include "foundation/base/event_fd.hpp"
+#include "foundation/platform/sockets.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <unordered_map>
@@ -51,8 +52,7 @@ private:
     std::mutex mutex_;
     std::unordered_map<WatchId, Watched> watched_;
     WatchId last_id_ = 0;
-    EventFd stopped_;
-    int epoll_ = -1;
+    const std::unique_ptr<platform::HangUpWatcher> sockets_ = platform::make_hang_up_watcher();
     std::jthread thread_;
 };
 

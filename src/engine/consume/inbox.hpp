@@ -1,7 +1,7 @@
 // Connects a rowq::Receiver to its subscription's Consumer.
 #pragma once
 
-#include "foundation/base/event_fd.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 #include "storage/db/fork.hpp"
 
 #include <chrono>
@@ -31,7 +31,7 @@ public:
     [[nodiscard]] bool closed();
 
     // The consumer sets and clears it.
-    EventFd readable;
+    platform::PollableFlag readable;
 
 private:
     class Visit;

@@ -1,7 +1,7 @@
 // Receives notifications (LISTEN/NOTIFY) about jobs that other processes have published.
 #pragma once
 
-#include "foundation/base/event_fd.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 #include "foundation/runtime/service.hpp"
 #include "storage/db/database.hpp"
 #include "storage/query/bind.hpp"
@@ -56,9 +56,9 @@ private:
     sql::Statement read_only_;
     std::chrono::milliseconds interval_;
     Callbacks callbacks_;
-    int reconnects_ = 0;            // reconnects since a probe notification last arrived
-    std::size_t missed_probes_ = 0; // consecutive probes that did not arrive
-    EventFd interrupted_;           // by a stop, or after the pool has used the connection
+    int reconnects_ = 0;                 // reconnects since a probe notification last arrived
+    std::size_t missed_probes_ = 0;      // consecutive probes that did not arrive
+    platform::PollableFlag interrupted_; // by a stop, or after the pool has used the connection
     std::unique_ptr<db::Pool::Loan> first_session_;
     runtime::Service service_;
 };

@@ -1,6 +1,6 @@
 #include "foundation/base/uuid.hpp"
 
-#include <unistd.h>
+#include "foundation/platform/system.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -29,7 +29,7 @@ std::int64_t next_uuid_time() {
 
 Bytes generate_uuid() {
     Bytes bytes(uuid_size);
-    if (getentropy(bytes.data(), bytes.size()) != 0)
+    if (!platform::fill_with_random_bytes(bytes))
         throw std::system_error(errno, std::generic_category(), "cannot generate a UUID");
     const auto time = static_cast<std::uint64_t>(next_uuid_time());
     const std::uint64_t prefix = time >> 12U << 16U | 0x7000U | (time & 0xfffU); // with the version

@@ -82,7 +82,7 @@ public:
           policy_(policy) {}
 
     std::optional<Outcome> run() {
-        const broker::SignalGuard guard(core_.stop_requested().descriptor());
+        const broker::SignalGuard guard(core_.stop_requested());
         auto found = explain(source_, id_);
         for (; !found.job; found = explain(source_, id_)) {
             check(found);

@@ -162,7 +162,7 @@ public:
     [[nodiscard]] virtual std::vector<Notification> notifications() { return {}; }
 
     // The socket, or -1 if there is none. Callers may poll it, for example for a disconnect
-    // (POLLRDHUP), but must not read from it.
+    // (platform::peer_closed), but must not read from it.
     [[nodiscard]] virtual int socket() const noexcept = 0;
 
     // The name of the client library, as in NativeSession.

@@ -1,12 +1,13 @@
 // Timeouts, and waiting on a socket until a timeout or shutdown.
 #pragma once
 
+#include "foundation/platform/pollable_flag.hpp"
+
 #include <poll.h>
-#include <sys/timerfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <chrono>
 
@@ -15,38 +16,31 @@ namespace rowq::detail::db {
 // Caps timeouts, so that adding one to the current time cannot overflow.
 inline constexpr std::chrono::milliseconds max_timeout = std::chrono::hours(24 * 365);
 
-// Ends all waits for the server at the shutdown deadline.
-// A timer that waiting threads poll together with their socket, so it can be set while they wait.
-// If the timer could not be created (out of file descriptors), only each wait's own timeout
-// applies. Thread safe.
+// Ends all waits for the server at the shutdown deadline. Waiting threads poll its descriptor
+// together with their socket, so it can be set while they wait. Thread safe.
 class ShutdownTimer {
 public:
-    ShutdownTimer() noexcept
-        : timer_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
-    ~ShutdownTimer() {
-        if (timer_ >= 0) close(timer_);
-    }
-    ShutdownTimer(const ShutdownTimer&) = delete;
-    ShutdownTimer& operator=(const ShutdownTimer&) = delete;
+    using Time = std::chrono::steady_clock::time_point;
 
-    void set(std::chrono::steady_clock::time_point at) const noexcept {
-        const auto nanoseconds = std::chrono::nanoseconds(at.time_since_epoch()).count();
-        const itimerspec alarm{{}, {nanoseconds / std::nano::den, nanoseconds % std::nano::den}};
-        timerfd_settime(timer_, TFD_TIMER_ABSTIME, &alarm, nullptr);
+    // May be called again, with an earlier or a later time.
+    void set(Time at) const noexcept {
+        at_ = at;
+        was_set_.set();
     }
+    [[nodiscard]] Time at() const noexcept { return at_; }
 
-    // Becomes readable at the deadline and stays so; do not read from it. Negative if there is no
-    // timer, which poll() ignores.
-    [[nodiscard]] int descriptor() const noexcept { return timer_; }
+    // Becomes readable at the first call of set(), and stays so. Do not read from it.
+    [[nodiscard]] int descriptor() const noexcept { return was_set_.descriptor(); }
 
 private:
-    int timer_;
+    mutable std::atomic<Time> at_ = Time::max();
+    platform::PollableFlag was_set_;
 };
 
 // Ends a wait at the time `at` or when the shared ShutdownTimer fires, whichever comes first.
 struct Deadline {
     std::chrono::steady_clock::time_point at;
-    int shutdown_timer = -1; // see ShutdownTimer
+    const ShutdownTimer* shutdown_timer = nullptr;
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
 
     // Restarts the timeout: moves the deadline to now plus the original duration.
@@ -60,23 +54,28 @@ struct Deadline {
 [[nodiscard]] inline Deadline deadline_after(
     std::chrono::milliseconds limit, const ShutdownTimer& shutdown_timer) {
     const auto now = std::chrono::steady_clock::now();
-    return {now + std::min(limit, max_timeout), shutdown_timer.descriptor(), now};
+    return {now + std::min(limit, max_timeout), &shutdown_timer, now};
 }
 
 // Returns the socket's poll events, 0 if the deadline passed first, or POLLHUP if poll() fails.
 [[nodiscard]] inline short wait_for(int socket, short events, Deadline deadline) {
     using std::chrono::milliseconds;
+    const ShutdownTimer* const timer = deadline.shutdown_timer;
     std::array<pollfd, 2> ready{
-        pollfd{socket, events, 0}, pollfd{deadline.shutdown_timer, POLLIN, 0}};
-    for (;;) {
-        const auto left =
-            std::chrono::ceil<milliseconds>(deadline.at - std::chrono::steady_clock::now()).count();
-        if (left <= 0) return 0;
-        const int count = ::poll(
-            ready.data(), ready.size(),
-            static_cast<int>(std::min<milliseconds::rep>(left, 3'600'000)));
-        if (count > 0) return ready[0].revents;
-        if (count < 0 && errno != EINTR) return POLLHUP;
+        pollfd{socket, events, 0}, pollfd{timer != nullptr ? timer->descriptor() : -1, POLLIN, 0}};
+    for (milliseconds longest_poll = std::chrono::hours(1);;) {
+        const auto now = std::chrono::steady_clock::now();
+        if (now >= deadline.at) return 0;
+        const auto end = timer != nullptr ? std::clamp(timer->at(), now, deadline.at) : deadline.at;
+        const auto timeout = std::min(std::chrono::ceil<milliseconds>(end - now), longest_poll);
+        const int count = ::poll(ready.data(), ready.size(), static_cast<int>(timeout.count()));
+        if (count < 0 && errno == EINTR) continue;
+        if (count < 0) return POLLHUP;
+        if (ready[0].revents != 0 || end == now) return ready[0].revents;
+        if (ready[1].revents != 0) { // it cannot announce a second change, so look regularly
+            ready[1].fd = -1;
+            longest_poll = milliseconds(10);
+        }
     }
 }
 

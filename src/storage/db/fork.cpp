@@ -68,7 +68,10 @@ void CloseOnFork::close_all() noexcept {
         struct stat status {};
         const bool same = ::fstat(entry->descriptor_, &status) == 0 &&
                           status.st_dev == entry->device_ && status.st_ino == entry->inode_;
-        if (same && ::dup3(placeholder, entry->descriptor_, O_CLOEXEC) < 0)
+        if (!same) continue;
+        if (::dup2(placeholder, entry->descriptor_) >= 0)
+            ::fcntl(entry->descriptor_, F_SETFD, FD_CLOEXEC);
+        else
             ::close(entry->descriptor_);
     }
     if (placeholder >= 0) ::close(placeholder);

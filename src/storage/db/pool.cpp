@@ -277,7 +277,8 @@ PooledConnection Pool::try_acquire_idle() {
     return {pop_idle(), {this, budget_.take(Use::engine, now)}};
 }
 
-Pool::Loan::Loan(Pool& pool, std::unique_ptr<Connection> connection, EventFd& used) : pool_(pool) {
+Pool::Loan::Loan(Pool& pool, std::unique_ptr<Connection> connection, platform::PollableFlag& used)
+    : pool_(pool) {
     pool.adopt(*connection, Time::clock::now());
     const std::lock_guard lock(pool.mutex_);
     pool.lender_ = &used;

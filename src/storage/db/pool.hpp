@@ -2,7 +2,7 @@
 #pragma once
 
 #include "foundation/base/backoff.hpp"
-#include "foundation/base/event_fd.hpp"
+#include "foundation/platform/pollable_flag.hpp"
 #include "storage/db/connection.hpp"
 #include "storage/db/connection_budget.hpp"
 
@@ -115,7 +115,7 @@ public:
     class Loan {
     public:
         // `used` is set after each use, which may have received notifications or broken the connection.
-        Loan(Pool& pool, std::unique_ptr<Connection> connection, EventFd& used);
+        Loan(Pool& pool, std::unique_ptr<Connection> connection, platform::PollableFlag& used);
         ~Loan();
         Loan(const Loan&) = delete;
         Loan& operator=(const Loan&) = delete;
@@ -175,9 +175,9 @@ private:
     Time full_until_ = {};             // the server is assumed to have no free connection
     std::optional<Error> refusal_;
     std::function<void()> on_connecting_;
-    std::uint64_t loan_ = 1;           // the number of the present or next loan
-    EventFd* lender_ = nullptr;        // null without a loan
-    std::unique_ptr<Connection> lent_; // null while it is in use
+    std::uint64_t loan_ = 1;                   // the number of the present or next loan
+    platform::PollableFlag* lender_ = nullptr; // null without a loan
+    std::unique_ptr<Connection> lent_;         // null while it is in use
     bool awaits_lender_ = false;
     bool closed_ = false;
     std::vector<std::unique_ptr<Connection>> idle_; // most recently used is reused first

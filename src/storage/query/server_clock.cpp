@@ -2,6 +2,7 @@
 #include "storage/query/server_clock.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/platform/system.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/dialect.hpp"
 
@@ -11,7 +12,6 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <ctime>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -30,13 +30,6 @@ constexpr int samples = 3;
 // A sample that is this close to the previous measurement confirms it, and needs no others.
 constexpr std::chrono::milliseconds confirming_difference{1};
 
-// A monotonic clock that keeps running while the machine is suspended.
-microseconds since_boot() noexcept {
-    timespec now{};
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return std::chrono::seconds(now.tv_sec) + microseconds(now.tv_nsec / 1'000);
-}
-
 class ServerClock final : public Clock {
 public:
     ServerClock(
@@ -54,7 +47,7 @@ public:
 
     [[nodiscard]] Timestamp now() const override {
         if (!started_) start();
-        return Timestamp{since_boot() + boot_.load()};
+        return Timestamp{platform::time_since_boot() + boot_.load()};
     }
 
 private:
@@ -87,7 +80,7 @@ void ServerClock::measure() const {
     std::optional<microseconds> boot;
     for (int i = 0; i < samples; ++i) {
         const auto results = database->read(calls, {.response = sample_timeout});
-        const auto here = since_boot();
+        const auto here = platform::time_since_boot();
         const auto server = as_timestamp(results.front().at(0, 0)).value();
         boot = std::max(boot, std::optional(server.time_since_epoch() - here));
         if (std::chrono::abs(*boot - boot_.load()) <= confirming_difference) break;

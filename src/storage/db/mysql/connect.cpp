@@ -1,5 +1,6 @@
 #include "storage/db/mysql/connect.hpp"
 
+#include "foundation/platform/socket_options.hpp"
 #include "storage/db/deadline.hpp"
 #include "storage/db/mysql/error.hpp"
 
@@ -7,8 +8,6 @@
 #include <errmsg.h>
 #include <fcntl.h>
 #include <mysql.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -138,13 +137,7 @@ bool has_snapshot_isolation(unsigned long version) {
 // TCP options fail harmlessly on a Unix socket.
 void configure_socket(int socket) {
     fcntl(socket, F_SETFD, FD_CLOEXEC);
-    const auto set = [&](int level, int option, int value) {
-        setsockopt(socket, level, option, &value, sizeof value);
-    };
-    set(SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(IPPROTO_TCP, TCP_KEEPIDLE, 15);
-    set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
-    set(IPPROTO_TCP, TCP_KEEPCNT, 3);
+    platform::enable_keepalives(socket, std::chrono::seconds(15), std::chrono::seconds(5), 3);
 }
 
 // Adds a connection's socket to a SocketGroup while the library is still connecting. The library

@@ -1,6 +1,7 @@
 // Runs statements on one MySQL or MariaDB connection, several per round trip where possible.
 #include "storage/db/mysql/connection.hpp"
 
+#include "foundation/platform/socket_options.hpp"
 #include "storage/db/deadline.hpp"
 #include "storage/db/mysql/error.hpp"
 #include "storage/db/mysql/text_protocol.hpp"
@@ -462,7 +463,7 @@ bool MysqlConnection::is_open() const noexcept {
 // The server only writes to an idle connection when closing it, so a readable socket is unusable.
 bool MysqlConnection::usable() const noexcept {
     if (!handle_ || busy_) return false;
-    pollfd state{socket(), POLLIN | POLLRDHUP, 0};
+    pollfd state{socket(), POLLIN | platform::peer_closed, 0};
     return ::poll(&state, 1, 0) == 0;
 }
 

@@ -1,6 +1,7 @@
 // Prepares and pipelines statements on one PostgreSQL connection.
 #include "storage/db/postgres/connection.hpp"
 
+#include "foundation/platform/socket_options.hpp"
 #include "storage/db/postgres/error.hpp"
 #include "storage/db/postgres/lock_monitor.hpp"
 #include "storage/db/postgres/result_decoding.hpp"
@@ -479,7 +480,7 @@ bool PostgresConnection::in_transaction() const noexcept {
 bool PostgresConnection::usable() const noexcept {
     // PQTRANS_ACTIVE means that an exception left results unread.
     if (!handle_ || ended_ || PQtransactionStatus(handle_.get()) == PQTRANS_ACTIVE) return false;
-    pollfd state{PQsocket(handle_.get()), POLLIN | POLLRDHUP, 0};
+    pollfd state{PQsocket(handle_.get()), POLLIN | platform::peer_closed, 0};
     if (::poll(&state, 1, 0) == 0) return true;
     ended_ = (state.revents & ~POLLIN) != 0 || PQconsumeInput(handle_.get()) == 0;
     // Make libpq parse the input. A FATAL message reaches the notice receiver, which sets ended_.

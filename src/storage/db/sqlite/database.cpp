@@ -1,19 +1,17 @@
 #include "storage/db/sqlite/database.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/platform/files.hpp"
 #include "storage/db/database.hpp"
 
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
 #include <sqlite3.h>
-#include <sys/inotify.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <system_error>
+#include <stdexcept>
 #include <utility>
 
 namespace rowq::detail::db {
@@ -24,37 +22,29 @@ namespace {
 // another process's busy SqliteWriter yields the lock.
 constexpr std::chrono::milliseconds commit_poll_wait{250};
 
-// Detects external commits to an SQLite file with inotify.
-// Watches the write-ahead log, which exists for as long as this process has the database open. An
-// inotify event alone is not enough: it also fires for rowq's own writes, and it arrives before
-// SQLite makes the commit visible in shared memory. poll() therefore takes the write lock, which
-// waits for the other transaction to end, and reads the writer's `data_version`, which only other
-// connections' commits change.
+// Detects external commits to an SQLite file.
+// Watches the write-ahead log, which exists for as long as this process has the database open. A
+// write to the log alone proves nothing: it may be rowq's own, and it comes before SQLite makes the
+// commit visible in shared memory. poll() therefore takes the write lock, which waits for the other
+// transaction to end, and reads the writer's `data_version`, which only other connections' commits
+// change.
 class SqliteCommitWatcher final : public CommitWatcher {
 public:
     // `log` is the path of the write-ahead log. Throws `listen` if it cannot be watched, for
     // example because of an inotify limit.
-    SqliteCommitWatcher(Database& database, const std::string& log)
-        : database_(database), notifications_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
-        if (notifications_ >= 0 && inotify_add_watch(notifications_, log.c_str(), IN_MODIFY) >= 0)
-            return;
-        const int error = errno;
-        std::string why = std::generic_category().message(error);
-        if (error == EMFILE) why += "; check fs.inotify.max_user_instances and ulimit -n";
-        if (error == ENOSPC) why = "the limit fs.inotify.max_user_watches is reached";
-        if (notifications_ >= 0) close(notifications_);
+    SqliteCommitWatcher(Database& database, const std::string& log) try
+        : database_(database), log_(platform::watch_file(log)) {
+    } catch (const std::runtime_error& why) {
         throw Error(
             ErrorCode::listen,
             fmt::format(
                 "{} cannot be watched ({}): jobs from other processes will be found by polling",
-                log, why));
+                log, why.what()));
     }
 
-    ~SqliteCommitWatcher() override { close(notifications_); }
-
-    [[nodiscard]] int descriptor() const noexcept override { return notifications_; }
+    [[nodiscard]] int descriptor() const noexcept override { return log_->descriptor(); }
     [[nodiscard]] bool poll() noexcept override {
-        maybe_changed_ |= written();
+        maybe_changed_ |= log_->was_written();
         if (!maybe_changed_) return false;
         try {
             static const Query data_version{"PRAGMA data_version"};
@@ -69,17 +59,8 @@ public:
     }
 
 private:
-    // Drains the inotify events and returns whether there were any. There are few, because the kernel
-    // coalesces identical events.
-    [[nodiscard]] bool written() const noexcept {
-        alignas(inotify_event) std::array<char, 1024> events;
-        bool any = false;
-        while (read(notifications_, events.data(), events.size()) > 0) any = true;
-        return any;
-    }
-
     Database& database_;
-    int notifications_ = -1;
+    const std::unique_ptr<platform::FileWatcher> log_;
     bool maybe_changed_ = true; // the log may have changed since `data_version` was last read
     std::int64_t version_ = -1;
 };

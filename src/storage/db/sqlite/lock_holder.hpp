@@ -6,7 +6,7 @@
 namespace rowq::detail::db {
 
 // Describes the holder of a WAL database's write lock, such as "process 4711 (sqlite3)". Empty if
-// /proc/locks has no match, for example because the holder is in another container or the file
+// the system does not tell, for example because the holder is in another container or the file
 // system reports different device numbers.
 [[nodiscard]] std::string sqlite_lock_holder(const std::string& database_path);
 

@@ -1,0 +1,131 @@
+// Processes on Linux: vfork(), process descriptors and /proc.
+#include "foundation/platform/processes.hpp"
+
+#include "foundation/platform/system.hpp"
+
+#include <fmt/format.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <csignal>
+#include <cstdint>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+
+namespace rowq::platform {
+
+namespace {
+
+// The headers of glibc 2.28 lack these. The numbers are the same on all current architectures.
+constexpr long pidfd_open_call = 434;
+constexpr long close_range_call = 436;
+constexpr unsigned close_range_cloexec = 1U << 2U;
+
+struct ProcessStatus {
+    pid_t parent = 0;
+    char state = 'R'; // also if it has just ended, because its parent then goes on
+    bool ignores_interrupts = false;
+
+    [[nodiscard]] bool is_zombie() const { return state == 'Z' || state == 'X'; }
+};
+
+ProcessStatus read_process_status(pid_t process) {
+    ProcessStatus status;
+    std::uint64_t ignored = 0;
+    std::ifstream file(fmt::format("/proc/{}/status", process));
+    for (std::string word; file >> word;) {
+        if (word == "State:") file >> status.state;
+        if (word == "PPid:") file >> std::dec >> status.parent;
+        if (word == "SigIgn:") file >> std::hex >> ignored;
+    }
+    status.ignores_interrupts = (ignored & (1U << (SIGINT - 1U))) != 0;
+    return status;
+}
+
+// The entries of a folder in /proc that are processes or threads.
+std::vector<pid_t> ids_in(const std::string& folder) {
+    std::vector<pid_t> ids;
+    std::error_code gone;
+    for (std::filesystem::directory_iterator entry(folder, gone), end; entry != end;
+         entry.increment(gone)) {
+        if (const pid_t id = std::atoi(entry->path().filename().c_str()); id > 0) ids.push_back(id);
+    }
+    return ids;
+}
+
+} // namespace
+
+bool is_linux_variant() noexcept { return true; }
+
+std::chrono::microseconds time_since_boot() noexcept {
+    timespec now{};
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return std::chrono::seconds(now.tv_sec) + std::chrono::microseconds(now.tv_nsec / 1'000);
+}
+
+// Forking a process with many threads and buffers would cost more than most commands do.
+pid_t start_process(int (*main)(const void*), const void* argument) noexcept {
+    const pid_t parent = getpid();
+    // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork, clang-analyzer-unix.Vfork)
+    const pid_t process = vfork();
+    if (process != 0) return process;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    _exit(getppid() == parent ? main(argument) : 127); // the parent may have died before prctl()
+    // NOLINTEND(clang-analyzer-security.insecureAPI.vfork, clang-analyzer-unix.Vfork)
+}
+
+bool close_range_on_exec(int first) noexcept {
+    return syscall(close_range_call, first, ~0U, close_range_cloexec) == 0;
+}
+
+Descriptor exit_descriptor(pid_t child) noexcept {
+    return Descriptor(static_cast<int>(syscall(pidfd_open_call, child, 0)));
+}
+
+std::vector<pid_t> processes_in_session(pid_t session) {
+    auto processes = ids_in("/proc");
+    std::erase_if(processes, [&](pid_t process) {
+        return getsid(process) != session || read_process_status(process).is_zombie();
+    });
+    return processes;
+}
+
+std::vector<Process> process_tree(pid_t root) {
+    if (access("/proc/thread-self/children", R_OK) != 0) return {};
+    std::vector<Process> tree;
+    for (std::vector<Process> unvisited{{root}}; !unvisited.empty();) {
+        Process process = unvisited.back();
+        unvisited.pop_back();
+        const auto status = read_process_status(process.id);
+        if (status.is_zombie()) continue;
+        process.is_asleep = status.state == 'S';
+        tree.push_back(process);
+        const auto threads = fmt::format("/proc/{}/task", process.id);
+        for (const pid_t thread : ids_in(threads)) {
+            std::ifstream children(fmt::format("{}/{}/children", threads, thread));
+            for (pid_t child = 0; children >> child;) unvisited.push_back({child, process.id});
+        }
+    }
+    return tree;
+}
+
+pid_t oldest_ancestor_ignoring_interrupts() {
+    pid_t oldest = 0;
+    for (pid_t process = getpid(); process > 0 && getsid(process) == getsid(0);) {
+        const auto status = read_process_status(process);
+        if (status.ignores_interrupts) oldest = process;
+        process = status.parent;
+    }
+    return oldest;
+}
+
+std::string pipe_identity(pid_t process, int descriptor) {
+    std::error_code gone;
+    const std::string target =
+        std::filesystem::read_symlink(fmt::format("/proc/{}/fd/{}", process, descriptor), gone);
+    return target.starts_with("pipe:") ? target : "";
+}
+
+} // namespace rowq::platform

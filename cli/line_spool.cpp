@@ -72,8 +72,10 @@ std::string_view LineSpool::bytes_at(std::size_t offset) {
     if (offset >= file_size_) return std::string_view(tail_).substr(offset - file_size_);
     if (offset < block_offset_ || offset >= block_offset_ + block_.size()) {
         block_.resize(spool_block_size);
-        const auto count = TEMP_FAILURE_RETRY(
-            ::pread(file_.get(), block_.data(), block_.size(), static_cast<off_t>(offset)));
+        ssize_t count = 0;
+        do {
+            count = ::pread(file_.get(), block_.data(), block_.size(), static_cast<off_t>(offset));
+        } while (count < 0 && errno == EINTR);
         if (count <= 0) throw_spool_error(count < 0 ? errno : EIO);
         block_.resize(static_cast<std::size_t>(count));
         block_offset_ = offset;

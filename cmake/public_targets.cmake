@@ -17,8 +17,10 @@ function(rowq_public_target name static)
         # SONAME.
         set_target_properties(${target} PROPERTIES OUTPUT_NAME ${static} VERSION ${PROJECT_VERSION}
             LINKER_LANGUAGE CXX LINK_DEPENDS ${exports})
-        target_link_options(${target} PRIVATE LINKER:--version-script=${exports}
-            $<$<NOT:$<BOOL:${ROWQ_SANITIZE}>>:LINKER:--no-undefined>)
+        if(NOT APPLE)   # its linker has neither option
+            target_link_options(${target} PRIVATE LINKER:--version-script=${exports}
+                $<$<NOT:$<BOOL:${ROWQ_SANITIZE}>>:LINKER:--no-undefined>)
+        endif()
         get_target_property(libraries ${static} LINK_LIBRARIES)
         list(REMOVE_ITEM libraries rowq rowq_relay)
         target_link_libraries(${target} PRIVATE ${libraries})

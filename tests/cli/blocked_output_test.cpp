@@ -14,7 +14,8 @@ protected:
         CliTest::SetUp();
         if (IsSkipped() || HasFatalFailure()) return;
         ASSERT_EQ(run("rowq push x && mkfifo full").status, 0);
-        pipe_ = cli::Descriptor(open((folder / "full").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+        pipe_ =
+            platform::Descriptor(open((folder / "full").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
         const std::string page(4'096, '\n');
         while (::write(pipe_.get(), page.data(), page.size()) > 0) {
         }
@@ -52,7 +53,7 @@ protected:
     }
 
 private:
-    cli::Descriptor pipe_;
+    platform::Descriptor pipe_;
 };
 ROWQ_CASES(BlockedOutput, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -29,7 +29,7 @@ bool is_readable(int descriptor) {
 
 std::string read_some(const Descriptor& from) {
     std::array<char, 256> bytes{};
-    const auto size = read(from.get(), bytes.data(), bytes.size());
+    const auto size = ::read(from.get(), bytes.data(), bytes.size());
     return {bytes.data(), size > 0 ? static_cast<std::size_t>(size) : 0};
 }
 
@@ -75,7 +75,7 @@ TEST(Platform, a_reply_that_has_arrived_is_read_after_the_shutdown_deadline) {
     const SocketPair sockets;
     const detail::db::ShutdownTimer timer;
     timer.set(Steady::now());
-    ASSERT_EQ(write(sockets.theirs.get(), "x", 1), 1);
+    ASSERT_EQ(::write(sockets.theirs.get(), "x", 1), 1);
     EXPECT_EQ(wait_for(sockets.ours.get(), POLLIN, deadline_after(40s, timer)), POLLIN);
 }
 
@@ -85,7 +85,7 @@ TEST(Platform, a_hang_up_is_reported_behind_unread_bytes_but_bytes_alone_are_not
     watcher->watch(1, talking.ours.get());
     watcher->watch(2, leaving.ours.get());
     for (const auto* sockets : {&talking, &leaving})
-        ASSERT_EQ(write(sockets->theirs.get(), "x", 1), 1);
+        ASSERT_EQ(::write(sockets->theirs.get(), "x", 1), 1);
     leaving.theirs = Descriptor();
     EXPECT_EQ(watcher->next(), 2U);
     watcher->watch(2, leaving.ours.get());
@@ -111,7 +111,7 @@ TEST(Platform, a_local_listener_knows_its_peer_and_leaves_no_file) {
 
 TEST(Platform, a_read_only_file_is_read_from_its_start) {
     const Descriptor file = read_only_file("payload");
-    EXPECT_EQ(write(file.get(), "x", 1), -1);
+    EXPECT_EQ(::write(file.get(), "x", 1), -1);
     EXPECT_EQ(read_some(file), "payload");
 }
 

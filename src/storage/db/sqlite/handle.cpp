@@ -81,6 +81,10 @@ void unlock_sqlite_globals() {
     sqlite_fork_state->mutex.unlock();
 }
 
+// Linux leaves the bits of a device number from 48 unused. On macOS, which has only 32, those from 16
+// are the high end of the minor number.
+constexpr int unused_device_bits = sizeof(dev_t) == 8 ? 48 : 16;
+
 // Wraps SQLite's stat() or fstat(), whose first parameter is a File.
 template <class File>
 void remap_inherited_devices(sqlite3_vfs& vfs, const char* system_call) {
@@ -91,7 +95,7 @@ void remap_inherited_devices(sqlite3_vfs& vfs, const char* system_call) {
     const Stat wrapper = [](File file, struct stat* status) {
         const int result = original(file, status);
         if (result == 0 && sqlite_fork_state->inherited.contains({status->st_dev, status->st_ino}))
-            status->st_dev ^= dev_t{fork_depth()} << 48U; // Linux leaves these bits unused
+            status->st_dev ^= static_cast<dev_t>(fork_depth()) << unused_device_bits;
         return result;
     };
     vfs.xSetSystemCall(&vfs, system_call, reinterpret_cast<sqlite3_syscall_ptr>(wrapper));

@@ -142,7 +142,7 @@ void Worker::poll_receivers(std::unique_lock<std::mutex>& lock) {
     if (open.empty() && running_.empty()) return end("", {});
     is_polling_ = true;
     lock.unlock();
-    poll(open.data(), open.size(), timeout_ms);
+    poll(open.data(), static_cast<nfds_t>(open.size()), timeout_ms);
     lock.lock();
     is_polling_ = false;
 }
@@ -175,7 +175,7 @@ std::shared_ptr<Worker::Job> Worker::take_coroutine() {
 std::shared_ptr<Worker::Job> Worker::take_first() {
     auto job = std::move(untaken_.front());
     untaken_.pop_front();
-    job->taker = gettid();
+    job->taker = std::this_thread::get_id();
     if (!untaken_.empty() || (!is_polling_ && free_slots() > 0)) changed_.notify_one();
     return job;
 }
@@ -188,7 +188,8 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     if (job.delivery) return true;
     if (is_cancelled && !job.has_acked) notices_->note_abandoned(job.id, job.attempt);
     job.steps.clear();
-    if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
+    if (job.taker != std::this_thread::get_id())
+        changed_.notify_one(); // or else that thread takes the next job
     ++job.source.free_workers;
     running_.erase(job.place);
     return true;
@@ -241,7 +242,7 @@ void Worker::signal_main_thread() const {
     if (!settings_.uses_main_thread || running_.empty()) return;
     const auto& job = *running_.front();
     if (!job.was_interrupted && (job.timed_out_at || job.delivery.cancelled() || grace_is_over()))
-        tgkill(process_, process_, SIGURG);
+        pthread_kill(main_thread_, SIGURG);
 }
 
 void Worker::note_python_runs(const std::vector<Job*>& on_blocked_loop, const Job* blocker) {

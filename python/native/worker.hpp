@@ -12,11 +12,13 @@
 
 #include <rowq/failure.hpp>
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <condition_variable>
 #include <deque>
 #include <list>
+#include <thread>
 
 namespace rowq::python {
 
@@ -71,7 +73,7 @@ public:
         const bool keeps_result;
         Delivery delivery;
         std::list<std::shared_ptr<Job>>::iterator place = {};
-        pid_t taker = 0; // the thread that has taken it
+        std::thread::id taker; // the thread that has taken it
         std::optional<Steady::time_point> timed_out_at = {};
         bool is_stuck = false, has_acked = false;
         bool needs_blocked_loop = false, blocks_loop = false; // see note_python_runs()
@@ -135,6 +137,8 @@ private:
     [[noreturn]] void exit_process(Mode mode);
 
     const pid_t process_ = getpid();
+    const pthread_t main_thread_ =
+        pthread_self(); // with `uses_main_thread`, which creates this object
     const std::shared_ptr<Engine> engine_;
     const WorkerSettings settings_;
     std::shared_ptr<OutcomeNotices> notices_ = engine_->test_notices;

@@ -61,7 +61,7 @@ public:
     }
 
 private:
-    cli::Descriptor socket_;
+    platform::Descriptor socket_;
 };
 
 // Sends the bytes on a new connection and returns the reply.

@@ -215,7 +215,7 @@ public:
 
 private:
     void serve(const std::string& greeting_plugin, const std::string& plugin) {
-        const cli::Descriptor client(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+        const platform::Descriptor client(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
         shutdown(listener_.get(), SHUT_RDWR);
         const auto ask = [&](char sequence, const std::string& body) {
             const auto packet = std::string{static_cast<char>(body.size()), 0, 0, sequence} + body;
@@ -236,7 +236,7 @@ private:
         if (plugin == "caching_sha2_password") ask(4, "\1\4"); // demands the whole password
     }
 
-    cli::Descriptor listener_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    platform::Descriptor listener_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
     std::string received_;
     std::jthread thread_;
 };

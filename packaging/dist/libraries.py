@@ -17,7 +17,7 @@ from downloads import (STABLE, TESTING, Component, conda, conda_component, debia
 GLIBC = "2.28"
 PREFIX = "/usr/lib/rowq"
 COMPILED_BY_CONDA = ["openssl=3", "zlib=1", "libzlib=1", "zstd=1", "libnghttp2=1"]
-HEADERS = ["nlohmann_json=3.12", "cli11=2", "tomlplusplus=3", "libboost-headers=1.91"]
+HEADERS = ["nlohmann_json=3.12", "cli11=2", "tomlplusplus=3", "libboost-headers=1.91", "libboost-devel=1.91"]
 
 
 @dataclass(frozen=True)

@@ -1,5 +1,7 @@
 #include "worker.hpp"
 
+#include "foundation/platform/memory.hpp"
+
 #include <rowq/schedule.hpp>
 
 #include <nlohmann/json.hpp>
@@ -8,7 +10,6 @@
 #include <sysexits.h>
 
 #include <csignal>
-#include <fstream>
 #include <thread>
 
 namespace rowq::python {
@@ -20,12 +21,6 @@ namespace {
 constexpr auto settlement_time = 5s; // for the last outcomes to commit
 constexpr auto cleanup_time = 1s;    // after the grace period, for the tasks that are interrupted
 constexpr Milliseconds max_gil_wait = 2s; // beyond that, a task is taken to hold the GIL
-
-std::size_t resident_bytes() {
-    std::int64_t total = 0, resident = 0;
-    std::ifstream("/proc/self/statm") >> total >> resident;
-    return static_cast<std::size_t>(resident * sysconf(_SC_PAGESIZE));
-}
 
 } // namespace
 
@@ -147,7 +142,7 @@ void Worker::poll_receivers(std::unique_lock<std::mutex>& lock) {
     if (open.empty() && running_.empty()) return end("", {});
     is_polling_ = true;
     lock.unlock();
-    poll(open.data(), open.size(), timeout_ms);
+    poll(open.data(), static_cast<nfds_t>(open.size()), timeout_ms);
     lock.lock();
     is_polling_ = false;
 }
@@ -180,7 +175,7 @@ std::shared_ptr<Worker::Job> Worker::take_coroutine() {
 std::shared_ptr<Worker::Job> Worker::take_first() {
     auto job = std::move(untaken_.front());
     untaken_.pop_front();
-    job->taker = gettid();
+    job->taker = std::this_thread::get_id();
     if (!untaken_.empty() || (!is_polling_ && free_slots() > 0)) changed_.notify_one();
     return job;
 }
@@ -193,7 +188,8 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     if (job.delivery) return true;
     if (is_cancelled && !job.has_acked) notices_->note_abandoned(job.id, job.attempt);
     job.steps.clear();
-    if (job.taker != gettid()) changed_.notify_one(); // or else that thread takes the next job
+    if (job.taker != std::this_thread::get_id())
+        changed_.notify_one(); // or else that thread takes the next job
     ++job.source.free_workers;
     running_.erase(job.place);
     return true;
@@ -246,7 +242,7 @@ void Worker::signal_main_thread() const {
     if (!settings_.uses_main_thread || running_.empty()) return;
     const auto& job = *running_.front();
     if (!job.was_interrupted && (job.timed_out_at || job.delivery.cancelled() || grace_is_over()))
-        tgkill(process_, process_, SIGURG);
+        pthread_kill(main_thread_, SIGURG);
 }
 
 void Worker::note_python_runs(const std::vector<Job*>& on_blocked_loop, const Job* blocker) {
@@ -285,7 +281,7 @@ std::string Worker::failure_of(const Job& job) const {
 
 // What finished jobs have leaked is no reason to interrupt the running ones. Further growth is.
 void Worker::check_memory() {
-    const auto limit = settings_.max_memory, used = limit > 0 ? resident_bytes() : 0;
+    const auto limit = settings_.max_memory, used = limit > 0 ? platform::resident_bytes() : 0;
     if (used <= limit || received_ == 0 || grace_is_over()) return;
     const auto text = "the process uses " + std::to_string(used >> 20U) +
                       " MiB of memory, and its limit is " + std::to_string(limit >> 20U) + " MiB";

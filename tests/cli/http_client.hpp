@@ -1,7 +1,7 @@
 // An HTTP client that sends exactly the bytes that a test gives it.
 #pragma once
 
-#include "file_descriptor.hpp"
+#include "foundation/platform/descriptor.hpp"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -61,7 +61,7 @@ public:
     }
 
 private:
-    cli::Descriptor socket_;
+    platform::Descriptor socket_;
 };
 
 // Sends the bytes on a new connection and returns the reply.

@@ -2,6 +2,15 @@
 cmake_minimum_required(VERSION 3.26)
 project(rowq_python LANGUAGES CXX)
 
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)   # rowq links this target too
+if(ROWQ_BUNDLE)
+    # The wheel's SQLite is static and hidden, so that no other copy in the process can take its place.
+    find_library(ROWQ_SQLITE_ARCHIVE libsqlite3.a HINTS ${sqlite3_LIBDIR} REQUIRED)
+    set_target_properties(PkgConfig::sqlite3 PROPERTIES
+        INTERFACE_LINK_LIBRARIES "${ROWQ_SQLITE_ARCHIVE};m;${CMAKE_DL_LIBS}")
+endif()
+
 set(ROWQ_PREFIX "" CACHE PATH "An installed static rowq to use. Default: build this checkout")
 if(ROWQ_PREFIX)
     find_package(rowq REQUIRED COMPONENTS metrics PATHS ${ROWQ_PREFIX} NO_DEFAULT_PATH)
@@ -15,8 +24,7 @@ endif()
 
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
 find_package(nanobind CONFIG REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(clients REQUIRED IMPORTED_TARGET sqlite3 libmariadb)
+pkg_check_modules(clients REQUIRED IMPORTED_TARGET libmariadb)
 
 nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
     native/module.cpp native/engine.cpp native/outcome_notices.cpp native/worker.cpp
@@ -24,7 +32,7 @@ nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
 set_target_properties(_native PROPERTIES UNITY_BUILD ON)
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
-target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::clients)
+target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::clients PkgConfig::sqlite3)
 target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
 
 install(TARGETS _native DESTINATION rowq COMPONENT python)
@@ -34,7 +42,4 @@ if(ROWQ_BUNDLE)   # what `auditwheel repair` cannot do by itself; see tools/whee
     execute_process(COMMAND mariadb_config --plugindir OUTPUT_VARIABLE plugins
         OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
     install(DIRECTORY ${plugins}/ DESTINATION rowq/mariadb_plugins COMPONENT python)
-    # SQLite keeps its SONAME, so that the copy that Python has loaded is preferred to this one.
-    file(REAL_PATH ${clients_sqlite3_LIBDIR}/libsqlite3.so.0 sqlite)
-    install(FILES ${sqlite} DESTINATION rowq.libs RENAME libsqlite3.so.0 COMPONENT python)
 endif()

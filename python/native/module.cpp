@@ -4,6 +4,7 @@
 
 #include <rowq/database.hpp>
 #include <rowq/json.hpp>
+#include <rowq/native/sqlite.hpp>
 #include <rowq/schedule.hpp>
 #include <rowq/text.hpp>
 #include <rowq/version.hpp>
@@ -845,6 +846,7 @@ NB_MODULE(_native, module) {
     module.attr("version") = std::string(rowq::version());
     module.attr("hook_kind") = hook_kind;
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
+    module.def("isolate_sqlite_locks", &rowq::native::isolate_sqlite_locks);
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
     module.def("load_mariadb_plugin", &load_mariadb_plugin);
     module.def("check_schedule", [](const nb::dict& schedule) {

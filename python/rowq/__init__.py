@@ -4,7 +4,7 @@ Create an `App`, declare tasks with `App.task`, and run them with the command `r
 A duration is a number of seconds or a `timedelta`, from 0 to 100 years.
 """
 
-import sqlite3 as _sqlite3  # noqa: F401  (first, so that the extension shares its library)
+import sqlite3 as _sqlite3  # noqa: F401  (first, so that a build from source shares its library)
 
 from . import _native
 from ._app import App

@@ -175,11 +175,7 @@ def new_engine(
     url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
 ) -> _native.Engine:
     if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
-        raise ConfigError(
-            "this Python has a private copy of SQLite, and two copies in one process break each "
-            "other's locks and lose data: use a Python that links libsqlite3.so.0, such as that of "
-            "your distribution, Docker's python image or conda, or use a database server"
-        )
+        _native.isolate_sqlite_locks()
     if url.lower().startswith(("mysql:", "mariadb:")):
         for plugin in MARIADB_PLUGINS.glob("*.so"):
             _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
@@ -187,7 +183,10 @@ def new_engine(
 
 
 def _probe_sqlite() -> bool:
-    """Whether Python's sqlite3 module sees a global setting that the extension makes."""
+    """Whether Python's sqlite3 module sees a global setting that the extension makes.
+
+    A wheel has a private copy of SQLite. A build from source links the system's, as Python may.
+    """
     with contextlib.closing(sqlite3.connect(":memory:")) as probe:
         before = _native.soft_heap_limit(-1)
         mark = (before or 2**62) - 1

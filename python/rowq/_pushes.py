@@ -166,16 +166,19 @@ class Publisher:
         return await self.client.awrite(*self._plan(prepared(jobs), connection))
 
     def through_middleware(self, jobs: list[NewJob[T]], insert: Insert) -> list[Job[T]]:
-        def push(rest: list[PushMiddleware], jobs: list[NewJob[Any]]) -> list[Job[Any]]:
-            if not (rest and jobs):
-                pairs = zip(jobs, insert(fields_of(jobs)), strict=False)
-                return [Job(self.client, *pushed, job._signature) for job, pushed in pairs]
-            pushed = rest[0](jobs, lambda changed: push(rest[1:], prepared(changed)))
-            if not isinstance(pushed, list):
-                raise ConfigError("push middleware must be a `def` that returns push(jobs)")
-            return pushed
+        return self._through(self.middleware, jobs, insert)
 
-        return push(self.middleware, jobs)
+    # As a nested function, this would be a reference cycle, and keep a closed app's connections.
+    def _through(
+        self, rest: list[PushMiddleware], jobs: list[NewJob[Any]], insert: Insert
+    ) -> list[Job[Any]]:
+        if not (rest and jobs):
+            pairs = zip(jobs, insert(fields_of(jobs)), strict=False)
+            return [Job(self.client, *pushed, job._signature) for job, pushed in pairs]
+        pushed = rest[0](jobs, lambda changed: self._through(rest[1:], prepared(changed), insert))
+        if not isinstance(pushed, list):
+            raise ConfigError("push middleware must be a `def` that returns push(jobs)")
+        return pushed
 
     def _plan(self, jobs: list[NewJob[T]], given: object) -> tuple[object, Write[list[Job[T]]]]:
         return connection_of(jobs, given), lambda engine, session: self.through_middleware(

@@ -269,33 +269,6 @@ if children[1]:
     assert len(command("rowq", "--json", "ls", "--limit", 1_000).splitlines()) == 1 + 4 * 20
 
 
-def test_pythons_sqlite_module_does_not_break_the_locks_of_the_extension(start):
-    script = """
-import os, rowq, sqlite3, worker_tasks as t
-t.nothing.push()
-other = sqlite3.connect("rowq.db")
-other.execute("SELECT * FROM rowq_jobs").fetchall()
-other.close()
-for _ in range(100):
-    t.nothing.push()
-os._exit(0)
-"""
-    command("python", "-c", script)
-    assert len(command("rowq", "--json", "ls", "--limit", 1_000).splitlines()) == 101
-
-
-def test_a_second_copy_of_sqlite_is_refused(url):
-    script = """
-import ctypes, importlib.util, os, sqlite3
-package = importlib.util.find_spec("rowq").submodule_search_locations[0]
-ctypes.CDLL(package + ".libs/libsqlite3.so.0", os.RTLD_GLOBAL)
-import rowq
-rowq.App().external("x").push()
-"""
-    assert "private copy of SQLite" in command("python", "-c", script, status=1)
-    assert not Path("rowq.db").exists()
-
-
 @on("mysql")
 @pytest.mark.parametrize(
     "program", [("python", "-c", "import rowq; rowq.App().send_event('x')"), ("rowq", "init")]

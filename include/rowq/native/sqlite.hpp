@@ -1,6 +1,7 @@
 // Native SQLite access: use a handler's connection directly, or publish on your own.
 #pragma once
 
+#include <rowq/detail/api.hpp>
 #include <rowq/detail/native.hpp>
 #include <rowq/detail/session_of.hpp>
 #include <rowq/tx.hpp>
@@ -19,6 +20,17 @@ namespace rowq::native {
 [[nodiscard]] inline sqlite3* sqlite(Tx& tx) {
     return static_cast<sqlite3*>(detail::native_handle(tx, "sqlite3"));
 }
+
+/// Makes it safe for another copy of the SQLite library in this process, such as a language
+/// runtime's, to open the same files as rowq. Without this call, the two copies lose commits.
+///
+/// It replaces the open(), close() and fcntl() of the copy that rowq links, for all users of that
+/// copy and for the rest of the process's life. Call it before that copy's first connection, while
+/// no other thread opens one. Once it has succeeded, further calls do nothing and are thread safe.
+///
+/// @throws Error `invalid_config` if the system has no open file description locks, or if rowq's
+///   copy has open connections or lacks the memory statistics that would show them.
+ROWQ_API void isolate_sqlite_locks();
 
 } // namespace rowq::native
 

@@ -4,6 +4,7 @@
 #include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/fork.hpp"
+#include "storage/db/sqlite/description_locks.hpp"
 #include "storage/db/sqlite/error.hpp"
 
 #include <fmt/format.h>
@@ -111,6 +112,7 @@ void reset_sqlite_in_child() {
 // database.
 void prepare_sqlite_for_fork(const std::string& path) {
     [[maybe_unused]] static const int registered = [] {
+        prepare_description_locks_for_fork();
         sqlite_fork_state = &process_local<SqliteForkState>(); // children keep this instance
         return pthread_atfork(lock_sqlite_globals, unlock_sqlite_globals, reset_sqlite_in_child);
     }();

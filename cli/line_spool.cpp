@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #include "line_spool.hpp"
 
-#include "exec/input_file.hpp"
+#include "foundation/platform/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -29,7 +29,7 @@ void LineSpool::append(std::string_view text) {
 }
 
 void LineSpool::spill() {
-    if (!file_) file_ = unlinked_file();
+    if (!file_) file_ = platform::unlinked_file();
     if (!file_) throw_spool_error(errno);
     for (std::string_view rest = tail_; !rest.empty();) {
         const auto written = ::write(file_.get(), rest.data(), rest.size());
@@ -72,8 +72,10 @@ std::string_view LineSpool::bytes_at(std::size_t offset) {
     if (offset >= file_size_) return std::string_view(tail_).substr(offset - file_size_);
     if (offset < block_offset_ || offset >= block_offset_ + block_.size()) {
         block_.resize(spool_block_size);
-        const auto count = TEMP_FAILURE_RETRY(
-            ::pread(file_.get(), block_.data(), block_.size(), static_cast<off_t>(offset)));
+        ssize_t count = 0;
+        do {
+            count = ::pread(file_.get(), block_.data(), block_.size(), static_cast<off_t>(offset));
+        } while (count < 0 && errno == EINTR);
         if (count <= 0) throw_spool_error(count < 0 ? errno : EIO);
         block_.resize(static_cast<std::size_t>(count));
         block_offset_ = offset;

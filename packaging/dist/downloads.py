@@ -45,7 +45,8 @@ def conda(name: str, packages: list[str], *options: str) -> Path:
 def conda_component(environment: Path, name: str) -> Component:
     records = (json.loads(file.read_text()) for file in environment.glob(f"conda-meta/{name}-*.json"))
     record = next(one for one in records if one["name"] == name)
-    licences = Path(record["extracted_package_dir"], "info/licenses").rglob("*")
+    package = Path(record["extracted_package_dir"])
+    licences = [*package.glob("info/licenses/**/*"), *package.glob("share/licenses/**/*")]
     return Component(name, record["version"], "conda-forge", tuple(filter(Path.is_file, licences)))
 
 

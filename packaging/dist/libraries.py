@@ -16,8 +16,10 @@ from downloads import (STABLE, TESTING, Component, conda, conda_component, debia
 
 GLIBC = "2.28"
 PREFIX = "/usr/lib/rowq"
+ROWQ_FLAGS = f"-DNDEBUG -include {Path(__file__).resolve().with_name('steady_waits.hpp')}"  # for its own sources
 COMPILED_BY_CONDA = ["openssl=3", "zlib=1", "libzlib=1", "zstd=1", "libnghttp2=1"]
-HEADERS = ["nlohmann_json=3.12", "cli11=2", "tomlplusplus=3", "libboost-headers=1.91", "libboost-devel=1.91"]
+# CLI11 2.5 reflows the help, which spoils its examples and the man pages.
+HEADERS = ["nlohmann_json=3.12", "cli11=2.4", "tomlplusplus=3", "libboost-headers=1.91", "libboost-devel=1.91"]
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ from pathlib import Path
 from archive import write_notices
 from common import JOBS, ROOT, begin, emptied, run
 from downloads import Component, conda, conda_component
-from libraries import GLIBC, Target
+from libraries import GLIBC, ROWQ_FLAGS, Target
 
 PYTHONS = ("3.11", "3.12")
 
@@ -41,7 +41,7 @@ def build_wheels(target: Target, components: list[Component], folder: Path) -> N
         defines = target.cmake_settings() | {
             "ROWQ_PREFIX": target.prefix, "ROWQ_BUNDLE": "ON", "ROWQ_NOTICES": notices,
             "nanobind_DIR": tools / f"lib/python{python}/site-packages/nanobind/cmake",
-            "CMAKE_FIND_USE_INSTALL_PREFIX": "OFF", "CMAKE_CXX_FLAGS_RELEASE": "-O2 -DNDEBUG",
+            "CMAKE_FIND_USE_INSTALL_PREFIX": "OFF", "CMAKE_CXX_FLAGS_RELEASE": f"-O2 {ROWQ_FLAGS}",
         }
         settings = {f"cmake.define.{name}": str(value) for name, value in defines.items()}
         # Python's headers are the same for both machines, and an extension does not link libpython.

@@ -54,4 +54,4 @@ def build_wheels(target: Target, components: list[Component], folder: Path) -> N
         _call_backend(tools, "build_wheel", plain, settings | {"build-dir": str(work / "cmake")}, environment)
         run(tools / "bin/auditwheel", "repair", "--only-plat", "--wheel-dir", folder,
             "--plat", f"manylinux_{GLIBC.replace('.', '_')}_{target.machine}", *plain.iterdir(),
-            env={"AUDITWHEEL_LD_LIBRARY_PATH": str(target.prefix / "lib")})
+            env={"LD_LIBRARY_PATH": str(target.prefix / "lib")})

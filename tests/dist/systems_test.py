@@ -44,14 +44,18 @@ class OnMinimalDebian:
         cls.root = minimal_debian(cls.suite)
         for pattern in (f"*-linux-{MACHINE}.tar.gz", f"*-{cls.python_tag}-*{MACHINE}.whl"):
             shutil.copy(released(pattern), cls.root)
+        for_pip = cls.root / "etc/ssl/certs/ca-certificates.crt"  # it does not start without this file
+        for_pip.parent.mkdir(parents=True)
+        shutil.copy(certificates() / "ca.pem", for_pip)
         began = time.monotonic()
         # The wheel's only dependency, pydantic, is not needed for arguments that are plain JSON.
         run("chroot", cls.root, "sh", "-ec", """
-            ! command -v cc
+            test ! -e /usr/bin/cc
             mkdir /opt/rowq && tar -xzf rowq-*.tar.gz -C /opt/rowq --strip-components=1
             ln -s /opt/rowq/bin/rowq /usr/local/bin/rowq
             python3 -m venv /venv && /venv/bin/pip install --no-index --no-deps rowq-*.whl""")
         cls.seconds_to_install = time.monotonic() - began
+        for_pip.unlink()
 
     def setUp(self):
         shutil.rmtree(self.root / "app", ignore_errors=True)
@@ -66,10 +70,10 @@ class OnMinimalDebian:
     def shell(self, script, check=True, **variables):
         return run(*self.command(script, **variables), check=check)
 
-    def trust(self, path):
+    def trust(self, path, certificate="ca.pem"):
         file = self.root / path
         file.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(certificates() / "ca.pem", file)
+        shutil.copy(certificates() / certificate, file)
         self.addCleanup(file.unlink)
 
     def expect_within_a_minute(self, script):
@@ -117,6 +121,10 @@ class OnMinimalDebian:
         urls = [f"{url}?{VERIFIED[name]}" for name, url in servers()[1].items()]
         for url in urls:
             self.expect_refusals(url, "certificate")
+        self.trust(RED_HAT, "server.pem")  # a certificate that has signed nothing
+        for url in urls:
+            self.expect_refusals(url, "certificate")
+        self.doCleanups()
         self.trust(RED_HAT)
         for url in urls:
             self.expect_connections(url)

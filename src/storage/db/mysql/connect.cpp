@@ -93,6 +93,19 @@ void after_mysql_io(int is_write, MYSQL* connection, const unsigned char*, std::
     connection->client_flag &= ~CLIENT_SSL_VERIFY_SERVER_CERT; // older Connector/C reads this
 }
 
+// Connector/C 3.4 accepts any certificate of a local server unless it was given authorities.
+void set_authorities(MYSQL* connection, const MysqlUrl& url) {
+    const auto store =
+        url.ca_file.empty() ? system_certificates() : CertificateStore{url.ca_file, {}};
+    if (store.file.empty() && store.directory.empty())
+        throw connect_error(
+            url.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""},
+            "this system has no trusted certificates: install ca-certificates, or set ssl_ca");
+    if (!store.file.empty()) mysql_options(connection, MYSQL_OPT_SSL_CA, store.file.c_str());
+    if (!store.directory.empty())
+        mysql_options(connection, MYSQL_OPT_SSL_CAPATH, store.directory.c_str());
+}
+
 // Configures TLS for one connection attempt. With `required` or `verified`, nothing is sent to a
 // server that does not offer TLS. Must live on the connecting thread during mysql_real_connect().
 class MysqlTlsSetup {
@@ -100,16 +113,11 @@ public:
     MysqlTlsSetup(MYSQL* connection, const MysqlUrl& url) {
         // Registering is not thread safe, so do it before the first connection, even one without TLS.
         [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
-        if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && url.uses_socket()))
+        if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && url.uses_socket())) {
+            verify_certificate(connection, false); // on by default since 3.4, and implies TLS
             return;
-        if (url.tls == MysqlTls::verified) {
-            const auto store =
-                url.ca_file.empty() ? system_certificates() : CertificateStore{url.ca_file, {}};
-            if (!store.file.empty())
-                mysql_options(connection, MYSQL_OPT_SSL_CA, store.file.c_str());
-            if (!store.directory.empty())
-                mysql_options(connection, MYSQL_OPT_SSL_CAPATH, store.directory.c_str());
         }
+        if (url.tls == MysqlTls::verified) set_authorities(connection, url);
         const my_bool use_tls = 1;
         mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &use_tls);
         verify_certificate(connection, url.tls >= MysqlTls::required);

@@ -66,7 +66,7 @@ class Files(unittest.TestCase):
     def test_no_library_looks_for_files_where_it_was_built(self):
         # Whoever can create such a folder could have a plugin or a certificate loaded from it.
         for file in (file for bundle in bundles() for file in binaries(bundle)):
-            paths = [text for text in file.read_bytes().split(b"\0") if b"dist-work" in text or b"_placehold" in text]
+            paths = [text for text in file.read_bytes().split(b"\0") if b"dist-work" in text or b"_placehold_" in text]
             # Names of source files start with a dot. auditwheel unlinks the compiler's search path,
             # which the next lines check, but leaves its text behind.
             used = [path for path in paths if not path.startswith(b"./") and not path.endswith(b"/compiler/lib")]

@@ -136,8 +136,8 @@ CommandOutput carry_out_wait(
 } // namespace
 
 std::string unguessable_name() {
-    std::array<std::byte, 16> random{};
-    if (!platform::fill_with_random_bytes(random))
+    std::array<unsigned char, 16> random{};
+    if (!platform::fill_with_random_bytes(std::as_writable_bytes(std::span(random))))
         throw HandlerNotStarted("a command cannot be started: the system has no random numbers");
     return fmt::format("{:02x}", fmt::join(random, ""));
 }

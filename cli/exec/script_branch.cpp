@@ -10,7 +10,15 @@
 namespace rowq::cli {
 
 // Each job's command has a session of its own.
-pid_t branch_of_this_process() { return platform::oldest_ancestor_ignoring_interrupts(); }
+pid_t branch_of_this_process() {
+    pid_t branch = 0;
+    for (pid_t process = getpid(); process > 0 && getsid(process) == getsid(0);) {
+        const auto details = platform::details_of(process);
+        if (details.ignores_interrupts) branch = process;
+        process = details.parent;
+    }
+    return branch;
+}
 
 bool script_is_busy(const std::set<pid_t>& callers) {
     if (callers.empty()) return false;

@@ -2,7 +2,7 @@
 //
 // After `rowq step a || rowq step b`, the script has acted on a failure of the first step. After
 // `rowq step a & rowq step b &`, it has not. POSIX makes a script's shell ignore SIGINT for the commands that it
-// starts with `&`, which tells the two apart.
+// starts with `&`, which tells the two apart. On Linux without /proc, every call belongs to the main branch.
 #pragma once
 
 #include <sys/types.h>

@@ -52,9 +52,12 @@ struct Process {
 // Returns the process and its descendants, each after its parent.
 [[nodiscard]] std::vector<Process> process_tree(pid_t root);
 
-// Of this process and its ancestors in its session, returns the oldest that ignores SIGINT, or 0.
-// The POSIX variant can examine only this process.
-[[nodiscard]] pid_t oldest_ancestor_ignoring_interrupts();
+struct ProcessDetails {
+    pid_t parent = 0;                // 0 if the process cannot be examined
+    bool ignores_interrupts = false; // SIGINT
+};
+
+[[nodiscard]] ProcessDetails details_of(pid_t process);
 
 // A text that is the same for both ends of a pipe. Empty if the process's descriptor is not a pipe,
 // and always in the POSIX variant.

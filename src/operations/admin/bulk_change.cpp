@@ -121,7 +121,7 @@ void BulkChange::change_table(const sql::JobView& view) {
         if (more) last.id = found.back();
         found = in_error_group(view, std::move(found));
         if (options_.dry_run) {
-            changed_ += std::min(std::ssize(found), remaining());
+            changed_ += std::min<std::int64_t>(std::ssize(found), remaining());
             if (options_.progress) options_.progress(changed_);
         } else {
             change_listed(view, found);
@@ -132,7 +132,8 @@ void BulkChange::change_table(const sql::JobView& view) {
 
 void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids) {
     while (!ids.empty() && remaining() > 0) {
-        const auto size = std::min({bulk_rows_per_transaction, std::ssize(ids), remaining()});
+        const auto size =
+            std::min<std::int64_t>({bulk_rows_per_transaction, std::ssize(ids), remaining()});
         const auto batch = ids.first(static_cast<std::size_t>(size));
         ids = ids.subspan(batch.size());
         const auto count = change_batch(view_of_batch(view, batch), batch);

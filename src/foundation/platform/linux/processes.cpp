@@ -111,14 +111,9 @@ std::vector<Process> process_tree(pid_t root) {
     return tree;
 }
 
-pid_t oldest_ancestor_ignoring_interrupts() {
-    pid_t oldest = 0;
-    for (pid_t process = getpid(); process > 0 && getsid(process) == getsid(0);) {
-        const auto status = read_process_status(process);
-        if (status.ignores_interrupts) oldest = process;
-        process = status.parent;
-    }
-    return oldest;
+ProcessDetails details_of(pid_t process) {
+    const auto status = read_process_status(process);
+    return {status.parent, status.ignores_interrupts};
 }
 
 std::string pipe_identity(pid_t process, int descriptor) {

@@ -1,31 +1,41 @@
-// Processes with POSIX alone: fork(), and the program `ps`, which is its only way to list them.
+// Processes without Linux's calls: fork(), and the program `ps`, which is POSIX's only way to list them.
 #include "foundation/platform/processes.hpp"
 
 #include "foundation/platform/system.hpp"
 
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <memory>
 #include <sstream>
 
+#ifdef __APPLE__
+#include <sys/sysctl.h>
+#endif
+
 namespace rowq::platform {
 
 namespace {
 
-// `command -p` finds the system's own ps, whatever PATH is.
+// Returns the output. `command -p` finds the system's own ps, whatever PATH is.
+std::stringstream run_ps(const std::string& options) {
+    const std::unique_ptr<FILE, int (*)(FILE*)> ps(
+        popen(("command -p ps " + options + " </dev/null").c_str(), "r"), pclose);
+    std::stringstream output;
+    std::array<char, 128> part{};
+    while (ps && std::fgets(part.data(), part.size(), ps.get()) != nullptr) output << part.data();
+    return output;
+}
+
 std::vector<Process> living_processes() {
-    const std::unique_ptr<FILE, int (*)(FILE*)> listing(
-        popen("command -p ps -A -o pid= -o ppid= -o state= </dev/null", "r"), pclose);
+    auto listing = run_ps("-A -o pid= -o ppid= -o state=");
     std::vector<Process> processes;
-    std::array<char, 128> line{};
-    while (listing && std::fgets(line.data(), line.size(), listing.get()) != nullptr) {
-        Process process;
-        char state = 0;
-        if (!(std::istringstream(line.data()) >> process.id >> process.parent >> state)) continue;
-        process.is_asleep = state == 'S' || state == 'I'; // I: for more than 20 s
-        if (state != 'Z') processes.push_back(process);
+    Process process;
+    for (std::string state; listing >> process.id >> process.parent >> state;) {
+        process.is_asleep = state[0] == 'S' || state[0] == 'I'; // I: for more than 20 s
+        if (state[0] != 'Z') processes.push_back(process);
     }
     return processes;
 }
@@ -72,10 +82,21 @@ std::vector<Process> process_tree(pid_t root) {
     return tree;
 }
 
-pid_t oldest_ancestor_ignoring_interrupts() {
-    struct sigaction action {};
-    sigaction(SIGINT, nullptr, &action);
-    return action.sa_handler == SIG_IGN ? getpid() : 0;
+// POSIX has no way to ask which signals another process ignores. Only the ps of macOS lacks that column.
+ProcessDetails details_of(pid_t process) {
+    pid_t parent = 0;
+    std::uint64_t ignored = 0;
+#ifdef __APPLE__
+    std::array<int, 4> name{CTL_KERN, KERN_PROC, KERN_PROC_PID, process};
+    kinfo_proc info{};
+    std::size_t size = sizeof info;
+    sysctl(name.data(), name.size(), &info, &size, nullptr, 0);
+    parent = info.kp_eproc.e_ppid;
+    ignored = info.kp_proc.p_sigignore;
+#else
+    run_ps("-o ppid= -o sigignore= -p " + std::to_string(process)) >> parent >> std::hex >> ignored;
+#endif
+    return {parent, (ignored & (1U << (SIGINT - 1U))) != 0};
 }
 
 std::string pipe_identity(pid_t, int) { return ""; }

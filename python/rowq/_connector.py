@@ -15,7 +15,6 @@ import sqlite3
 import sys
 import weakref
 from collections.abc import Callable
-from pathlib import Path
 from typing import TypeAlias, TypeVar, Unpack
 from urllib.parse import quote
 
@@ -28,7 +27,6 @@ from ._waiting import in_thread
 R = TypeVar("R")
 Write: TypeAlias = Callable[[_native.Engine, _sessions.Session | None], R]
 
-MARIADB_PLUGINS = Path(__file__).with_name("mariadb_plugins")  # only in a repaired wheel
 NO_CONFIG = _native.Config("", {})
 logger = logging.getLogger("rowq")
 _connectors: "weakref.WeakSet[Connector]" = weakref.WeakSet()
@@ -175,19 +173,15 @@ def new_engine(
     url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
 ) -> _native.Engine:
     if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
-        raise ConfigError(
-            "this Python has a private copy of SQLite, and two copies in one process break each "
-            "other's locks and lose data: use a Python that links libsqlite3.so.0, such as that of "
-            "your distribution, Docker's python image or conda, or use a database server"
-        )
-    if url.lower().startswith(("mysql:", "mariadb:")):
-        for plugin in MARIADB_PLUGINS.glob("*.so"):
-            _native.load_mariadb_plugin(str(MARIADB_PLUGINS), plugin.stem)
+        _native.isolate_sqlite_locks()
     return _native.Engine(url, table, config, is_temporary)
 
 
 def _probe_sqlite() -> bool:
-    """Whether Python's sqlite3 module sees a global setting that the extension makes."""
+    """Whether Python's sqlite3 module sees a global setting that the extension makes.
+
+    A wheel has a private copy of SQLite. A build from source links the system's, as Python may.
+    """
     with contextlib.closing(sqlite3.connect(":memory:")) as probe:
         before = _native.soft_heap_limit(-1)
         mark = (before or 2**62) - 1

@@ -41,7 +41,7 @@ std::string text_of(amqp_bytes_t bytes) {
 }
 
 timeval timeval_of(std::chrono::microseconds time) {
-    return {time.count() / 1'000'000, time.count() % 1'000'000};
+    return {time.count() / 1'000'000, static_cast<suseconds_t>(time.count() % 1'000'000)};
 }
 
 template <class Fields>

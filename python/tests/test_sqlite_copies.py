@@ -102,7 +102,8 @@ def test_descriptors_that_cannot_be_closed_yet_are_reused(app):
 def test_deleted_databases_are_closed(count):
     for number in range(count):
         file = Path(f"{number}.db")
-        with connect(file) as db, contextlib.closing(rowq.App(f"sqlite:{file}")) as app:
+        app = rowq.App(f"sqlite:{file}?synchronous=off")
+        with connect(file) as db, contextlib.closing(app):
             push(app)
             db.execute("SELECT * FROM rowq_jobs").fetchall()
         file.unlink()

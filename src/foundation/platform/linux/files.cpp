@@ -11,10 +11,12 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <stdexcept>
 #include <system_error>
+#include <vector>
 
 namespace rowq::platform {
 
@@ -54,6 +56,52 @@ private:
     Descriptor events_;
 };
 
+// The process that `listing` gives for a write lock on a byte of `file`, or -1 for an open file
+// description lock. A holder's line looks like this, after "lock:" in a descriptor's fdinfo. A
+// waiter's has "->" after the number.
+//   1: POSIX  ADVISORY  WRITE 4711 fe:00:1234567 120 120
+std::optional<pid_t> listed_writer(const std::string& listing, const std::string& file, long byte) {
+    std::ifstream locks(listing);
+    for (std::string line; std::getline(locks, line);) {
+        std::istringstream words(line);
+        std::string number, kind, strictness, access, place, end;
+        pid_t process = 0;
+        long first = 0;
+        if (line.starts_with("lock:")) words >> number;
+        words >> number >> kind >> strictness >> access >> process >> place >> first >> end;
+        if (!words || place != file || access != "WRITE" || first > byte) continue;
+        if (end == "EOF" || std::strtol(end.c_str(), nullptr, 10) >= byte) return process;
+    }
+    return std::nullopt;
+}
+
+// Skips what cannot be read: processes end at any time, and may belong to other users.
+std::vector<std::filesystem::path> readable_entries(const std::filesystem::path& folder) {
+    std::vector<std::filesystem::path> entries;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+         entry.increment(error))
+        entries.push_back(entry->path());
+    return entries;
+}
+
+// An open file description lock belongs to no process, so this looks for one with its descriptor.
+std::optional<pid_t> description_writer(
+    const std::filesystem::path& path, const std::string& file, long byte) {
+    for (const auto& folder : readable_entries("/proc")) {
+        const auto process =
+            static_cast<pid_t>(std::strtol(folder.filename().c_str(), nullptr, 10));
+        if (process <= 0) continue;
+        for (const auto& descriptor : readable_entries(folder / "fd")) {
+            std::error_code error;
+            if (std::filesystem::read_symlink(descriptor, error).filename() == path.filename() &&
+                listed_writer(folder / "fdinfo" / descriptor.filename(), file, byte))
+                return process;
+        }
+    }
+    return std::nullopt;
+}
+
 } // namespace
 
 Pipe open_pipe(const char* failure) {
@@ -83,27 +131,18 @@ std::unique_ptr<FileWatcher> watch_file(const std::string& path) {
     return std::make_unique<InotifyWatcher>(path);
 }
 
-// In /proc/locks, waiters have "->" after the line number. A holder's line looks like this:
-//   1: POSIX  ADVISORY  WRITE 4711 fe:00:1234567 120 120
 std::optional<LockHolder> write_lock_holder(const std::string& path, long byte) {
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return std::nullopt;
     const std::string file =
         fmt::format("{:02x}:{:02x}:{}", major(status.st_dev), minor(status.st_dev), status.st_ino);
-    std::ifstream locks("/proc/locks");
-    for (std::string line; std::getline(locks, line);) {
-        std::istringstream words(line);
-        std::string number, kind, strictness, access, place, end;
-        LockHolder holder;
-        long first = 0;
-        words >> number >> kind >> strictness >> access >> holder.process >> place >> first >> end;
-        if (!words || place != file || access != "WRITE" || holder.process <= 0) continue;
-        if (first > byte || (end != "EOF" && std::strtol(end.c_str(), nullptr, 10) < byte))
-            continue;
-        std::getline(std::ifstream(fmt::format("/proc/{}/comm", holder.process)), holder.name);
-        return holder;
-    }
-    return std::nullopt;
+    std::optional<pid_t> process = listed_writer("/proc/locks", file, byte);
+    if (process == -1) process = description_writer(path, file, byte);
+    if (!process || *process <= 0) return std::nullopt;
+    LockHolder holder;
+    holder.process = *process;
+    std::getline(std::ifstream(fmt::format("/proc/{}/comm", *process)), holder.name);
+    return holder;
 }
 
 } // namespace rowq::platform

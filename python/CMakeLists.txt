@@ -33,7 +33,9 @@ target_include_directories(_native PRIVATE ../src)   # for foundation/platform
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
 target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::sqlite3)
-target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
+if(NOT APPLE)   # its linker has no such option, and binds each symbol to one library anyway
+    target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
+endif()
 
 install(TARGETS _native DESTINATION rowq COMPONENT python)
 install(PROGRAMS ${cli} DESTINATION rowq/bin COMPONENT python)

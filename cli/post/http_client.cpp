@@ -165,11 +165,11 @@ HttpClient::Handle HttpClient::take_handle() {
     set(CURLOPT_XFERINFOFUNCTION, &Transfer::on_progress);
     const auto store =
         config_.ca_file ? CertificateStore{*config_.ca_file, {}} : system_certificates();
-    const bool has_file = config_.ca_file || !store.file.empty();
-    if (has_file || !store.directory.empty()) {
-        set(CURLOPT_CAINFO, has_file ? store.file.c_str() : nullptr);
-        set(CURLOPT_CAPATH, store.directory.empty() ? nullptr : store.directory.c_str());
-    }
+    if (config_.ca_file || !store.file.empty() || !store.directory.empty())
+        set(CURLOPT_CAINFO, config_.ca_file || !store.file.empty() ? store.file.c_str() : nullptr);
+    // Otherwise libcurl keeps its own directory, which may have authorities that the file lacks.
+    if (config_.ca_file || !store.directory.empty())
+        set(CURLOPT_CAPATH, config_.ca_file ? nullptr : store.directory.c_str());
     return handle;
 }
 

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <nanobind/nanobind.h>
+#include <pthread.h>
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string_view>
@@ -90,6 +92,13 @@ inline PyObject* wakeable_sleep(PyObject* module, PyObject* duration) {
     return Py_NewRef(Py_None);
 }
 
+// In a forked child, the forking thread has become the main one, and the sleepers do not exist. Their
+// condition variables cannot even be destroyed.
+inline void forget_threads_of_parent() {
+    has_wakeable_sleep = false;
+    std::construct_at(&state.sleepers);
+}
+
 // Applies to the calling thread. It replaces the C function behind time.sleep() and not the
 // attribute, which modules have copied with `from time import sleep`.
 inline void make_sleep_wakeable() {
@@ -98,6 +107,7 @@ inline void make_sleep_wakeable() {
     runs_signal_handlers = threading.attr("current_thread")().is(threading.attr("main_thread")());
     const auto* time = PyModule_GetDef(nanobind::module_::import_("time").ptr());
     if (time == nullptr || state.original_sleep != nullptr) return PyErr_Clear();
+    pthread_atfork(nullptr, nullptr, forget_threads_of_parent);
     for (auto* method = time->m_methods; method->ml_name != nullptr; ++method) {
         if (method->ml_name == std::string_view("sleep") && method->ml_flags == METH_O)
             state.original_sleep = std::exchange(method->ml_meth, &wakeable_sleep);

@@ -137,8 +137,8 @@ private:
     [[noreturn]] void exit_process(Mode mode);
 
     const pid_t process_ = getpid();
-    const pthread_t main_thread_ =
-        pthread_self(); // with `uses_main_thread`, which creates this object
+    // With `uses_main_thread`, it is the main thread that creates this object.
+    const pthread_t main_thread_ = pthread_self();
     const std::shared_ptr<Engine> engine_;
     const WorkerSettings settings_;
     std::shared_ptr<OutcomeNotices> notices_ = engine_->test_notices;

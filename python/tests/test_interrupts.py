@@ -3,8 +3,10 @@
 import asyncio
 import contextlib
 import logging
+import os
 import queue
 import random
+import signal
 import socket
 import subprocess
 import threading
@@ -60,6 +62,25 @@ def test_a_timeout_ends_what_a_thread_does_and_lets_it_clean_up(app):
     assert sorted(cleaned) == sorted(ways)
     assert [type(one.exception) for one in deaths] == [TimeoutError] * len(ways)
     assert all(is_gone(one.read_text().strip()) for one in Path().glob("pid"))
+
+
+@pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")
+def test_a_signal_ends_the_sleep_of_a_tasks_forked_child(app):
+    statuses = []
+
+    @app.task(timeout=3 * SOON, max_attempts=1)
+    def task():
+        if (child := os.fork()) == 0:
+            began = time.monotonic()
+            signal.signal(signal.SIGALRM, lambda *_: os._exit(time.monotonic() - began >= SOON / 2))
+            signal.setitimer(signal.ITIMER_REAL, 0.2)
+            sleep(SOON / 2)
+            os._exit(2)
+        statuses.append(os.waitpid(child, 0)[1])
+
+    task.push()
+    drain(app, workers=2)
+    assert statuses == [0]
 
 
 @on("postgres")

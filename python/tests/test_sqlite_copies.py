@@ -74,6 +74,35 @@ def test_rowqs_close_leaves_pythons_log_and_locks_alone(app):
         assert count_jobs() == 0
 
 
+def test_a_child_keeps_its_jobs_although_its_parent_has_forked_with_an_open_connection(app):
+    """Python's copy takes no shared lock in such a child, so rowq's has to keep the log in place."""
+    script = """
+import os, rowq, sqlite3
+app = rowq.App()
+app.external("x").push()
+inherited = sqlite3.connect("rowq.db")
+inherited.execute("SELECT * FROM rowq_jobs").fetchall()
+has_pushed, has_closed = os.pipe(), os.pipe()
+if os.fork() == 0:
+    db = sqlite3.connect("rowq.db")
+    for number in range(10):
+        with db:
+            app.external("x").using(connection=db).push()
+        if number == 0:
+            os.write(has_pushed[1], b"x")
+            os.read(has_closed[0], 1)
+    os._exit(0)
+os.close(has_pushed[1])
+os.read(has_pushed[0], 1)
+app.close()
+inherited.close()
+os.write(has_closed[1], b"x")
+assert os.wait()[1] == 0
+"""
+    command("python", "-c", script)
+    assert count_jobs() == 11
+
+
 def test_rowq_waits_for_pythons_write_lock(url):
     with contextlib.closing(rowq.App(url + "?busy_timeout=10")) as app, connect() as db:
         push(app)

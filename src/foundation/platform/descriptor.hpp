@@ -1,6 +1,6 @@
 // Owns file descriptors, and creates pipes.
 //
-// This folder is the only place that may use what POSIX lacks. Its headers are the same on every
+// This folder is the only place that may use what POSIX lacks. Its headers declare the same on every
 // system. What they declare is defined either beside them, or once in linux/ and once in posix/.
 // docs/architecture.md lists how the two variants differ.
 //

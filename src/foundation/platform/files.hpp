@@ -43,8 +43,8 @@ struct LockHolder {
     std::string name; // of its program; empty if unknown
 };
 
-// Finds the process that has a write lock on a byte of the file, if the system tells. It does not
-// open the file, because closing it again would release this process's own locks.
+// Finds the process that has a write lock on a byte of the file, if the system tells. This process
+// does not open the file, because closing it again would release its own locks.
 [[nodiscard]] std::optional<LockHolder> write_lock_holder(const std::string& path, long byte);
 
 // For the two variants:

@@ -59,6 +59,9 @@ struct ProcessDetails {
 
 [[nodiscard]] ProcessDetails details_of(pid_t process);
 
+// The name of the process's program. Empty if it is unknown.
+[[nodiscard]] std::string program_of(pid_t process);
+
 // A text that is the same for both ends of a pipe. Empty if the process's descriptor is not a pipe,
 // and always in the POSIX variant.
 [[nodiscard]] std::string pipe_identity(pid_t process, int descriptor);

@@ -37,7 +37,7 @@ private:
     platform::PollableFlag was_set_;
 };
 
-// Ends a wait at the time `at` or when the shared ShutdownTimer fires, whichever comes first.
+// Ends a wait at the time `at` or at that of the shared ShutdownTimer, whichever comes first.
 struct Deadline {
     std::chrono::steady_clock::time_point at;
     const ShutdownTimer* shutdown_timer = nullptr;

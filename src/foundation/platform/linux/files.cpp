@@ -1,6 +1,8 @@
 // Files on Linux: memfd, inotify and /proc/locks.
 #include "foundation/platform/files.hpp"
 
+#include "foundation/platform/processes.hpp"
+
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
@@ -139,10 +141,7 @@ std::optional<LockHolder> write_lock_holder(const std::string& path, long byte) 
     std::optional<pid_t> process = listed_writer("/proc/locks", file, byte);
     if (process == -1) process = description_writer(path, file, byte);
     if (!process || *process <= 0) return std::nullopt;
-    LockHolder holder;
-    holder.process = *process;
-    std::getline(std::ifstream(fmt::format("/proc/{}/comm", *process)), holder.name);
-    return holder;
+    return LockHolder{*process, program_of(*process)};
 }
 
 } // namespace rowq::platform

@@ -116,6 +116,12 @@ ProcessDetails details_of(pid_t process) {
     return {status.parent, status.ignores_interrupts};
 }
 
+std::string program_of(pid_t process) {
+    std::string name;
+    std::getline(std::ifstream(fmt::format("/proc/{}/comm", process)), name);
+    return name;
+}
+
 std::string pipe_identity(pid_t process, int descriptor) {
     std::error_code gone;
     const std::string target =

@@ -99,6 +99,12 @@ ProcessDetails details_of(pid_t process) {
     return {parent, (ignored & (1U << (SIGINT - 1U))) != 0};
 }
 
+std::string program_of(pid_t process) {
+    std::string path;
+    std::getline(run_ps("-o comm= -p " + std::to_string(process)), path);
+    return path.substr(path.rfind('/') + 1);
+}
+
 std::string pipe_identity(pid_t, int) { return ""; }
 
 } // namespace rowq::platform

@@ -34,7 +34,8 @@ public:
             changed_.wait(lock, [&] { return stopped_ || !sockets_.empty(); });
             if (stopped_) return std::nullopt;
             for (const auto [id, socket] : sockets_) {
-                if (!has_peer_closed(socket)) continue;
+                // A socket that its owner has already closed has not hung up.
+                if (!has_peer_closed(socket) || fcntl(socket, F_GETFD) < 0) continue;
                 sockets_.erase(id);
                 return id;
             }

@@ -44,7 +44,7 @@ class LockableFile {
 public:
     // Takes ownership of a newly opened descriptor. `access` is O_RDONLY or O_RDWR.
     void add(int descriptor, int access) {
-        Descriptor added{descriptor, access};
+        OpenFile added{descriptor, access};
         if (lock_.number < 0 || (access == O_RDWR && needs_lock_descriptor()))
             std::swap(lock_, added);
         if (added.number >= 0) others_.push_back(added);
@@ -58,13 +58,13 @@ public:
 
     // Returns an unused descriptor for SQLite to use until give_back().
     [[nodiscard]] std::optional<int> lend(int access) noexcept {
-        for (Descriptor& other : others_)
+        for (OpenFile& other : others_)
             if (other.access == access && !std::exchange(other.is_lent, true)) return other.number;
         return std::nullopt;
     }
 
     void give_back(int descriptor) noexcept {
-        for (Descriptor& other : others_)
+        for (OpenFile& other : others_)
             if (other.number == descriptor) other.is_lent = false;
         // SQLite relies on close() to release its last lock on the -shm file.
         if (!is_used()) static_cast<void>(lock_whole_file(F_UNLCK));
@@ -85,20 +85,20 @@ public:
 
     // Closes the descriptors that SQLite does not use, and the lock descriptor last.
     void close_unlent() noexcept {
-        for (const Descriptor& other : others_)
+        for (const OpenFile& other : others_)
             if (!other.is_lent) ::close(other.number);
         ::close(lock_.number);
     }
 
 private:
-    struct Descriptor {
+    struct OpenFile {
         int number = -1;
         int access = O_RDONLY;
         bool is_lent = false;
     };
 
     [[nodiscard]] bool is_used() const noexcept {
-        return std::ranges::any_of(others_, &Descriptor::is_lent);
+        return std::ranges::any_of(others_, &OpenFile::is_lent);
     }
 
     [[nodiscard]] bool is_deleted() const noexcept {
@@ -113,8 +113,8 @@ private:
         return ::fcntl(lock_.number, description_lock_command(F_SETLK), &lock) == 0;
     }
 
-    Descriptor lock_;
-    std::vector<Descriptor> others_;
+    OpenFile lock_;
+    std::vector<OpenFile> others_;
 };
 
 // Keeps a database from becoming a standard stream, where a stray message would overwrite it.

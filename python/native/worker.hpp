@@ -73,7 +73,7 @@ public:
         const bool keeps_result;
         Delivery delivery;
         std::list<std::shared_ptr<Job>>::iterator place = {};
-        std::thread::id taker; // the thread that has taken it
+        std::thread::id taker = {}; // the thread that has taken it
         std::optional<Steady::time_point> timed_out_at = {};
         bool is_stuck = false, has_acked = false;
         bool needs_blocked_loop = false, blocks_loop = false; // see note_python_runs()

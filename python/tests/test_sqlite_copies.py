@@ -75,7 +75,7 @@ def test_rowqs_close_leaves_pythons_log_and_locks_alone(app):
 
 
 def test_a_child_keeps_its_jobs_although_its_parent_has_forked_with_an_open_connection(app):
-    """Python's copy takes no shared lock in such a child, so rowq's has to keep the log in place."""
+    """Python's copy takes no shared lock in such a child, so rowq's must keep the log."""
     script = """
 import os, rowq, sqlite3
 app = rowq.App()

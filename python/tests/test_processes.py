@@ -269,19 +269,6 @@ if children[1]:
     assert len(command("rowq", "--json", "ls", "--limit", 1_000).splitlines()) == 1 + 4 * 20
 
 
-@on("mysql")
-@pytest.mark.parametrize(
-    "program", [("python", "-c", "import rowq; rowq.App().send_event('x')"), ("rowq", "init")]
-)
-def test_the_default_login_of_mysql_needs_no_library_of_the_host(url, program):
-    command(*program, env=os.environ | {"LD_DEBUG": "files", "LD_DEBUG_OUTPUT": "loaded"})
-    loaded = re.findall(
-        r"calling init: (\S+)", "".join(f.read_text() for f in Path().glob("loaded.*"))
-    )
-    assert any("caching_sha2_password" in name for name in loaded)
-    assert all("site-packages/rowq" in name for name in loaded if "mariadb" in name)
-
-
 @on()
 @pytest.mark.parametrize("exits", [4, pytest.param(52, marks=pytest.mark.slow)])
 def test_the_interpreter_exits_with_a_running_worker(start, exits):

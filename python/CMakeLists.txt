@@ -6,9 +6,12 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)   # rowq links this target too
 if(ROWQ_BUNDLE)
     # The wheel's SQLite is static and hidden, so that no other copy in the process can take its place.
-    find_library(ROWQ_SQLITE_ARCHIVE libsqlite3.a HINTS ${sqlite3_LIBDIR} REQUIRED)
-    set_target_properties(PkgConfig::sqlite3 PROPERTIES
-        INTERFACE_LINK_LIBRARIES "${ROWQ_SQLITE_ARCHIVE};m;${CMAKE_DL_LIBS}")
+    # Some systems have only a shared one, which the package then shares with Python or isolates.
+    find_library(ROWQ_SQLITE_ARCHIVE libsqlite3.a HINTS ${sqlite3_LIBDIR})
+    if(ROWQ_SQLITE_ARCHIVE)
+        set_target_properties(PkgConfig::sqlite3 PROPERTIES
+            INTERFACE_LINK_LIBRARIES "${ROWQ_SQLITE_ARCHIVE};m;${CMAKE_DL_LIBS}")
+    endif()
 endif()
 
 set(ROWQ_PREFIX "" CACHE PATH "An installed static rowq to use. Default: build this checkout")

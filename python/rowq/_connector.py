@@ -180,7 +180,7 @@ def new_engine(
 def _probe_sqlite() -> bool:
     """Whether Python's sqlite3 module sees a global setting that the extension makes.
 
-    A wheel has a private copy of SQLite. A build from source links the system's, as Python may.
+    rowq's wheels have a private copy of SQLite. `pip install .` links the system's, as Python may.
     """
     with contextlib.closing(sqlite3.connect(":memory:")) as probe:
         before = _native.soft_heap_limit(-1)

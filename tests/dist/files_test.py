@@ -58,6 +58,12 @@ class Files(unittest.TestCase):
             minors = re.findall(r"GLIBC_2\.(\d+)", run("readelf", "--version-info", file).stdout)
             self.assertLessEqual(max(map(int, minors)), 28, file)
 
+    def test_waits_are_timed_by_the_monotonic_clock(self):
+        # See packaging/dist/steady_waits.hpp.
+        for file in (file for bundle in bundles() for file in binaries(bundle)):
+            if file.name == "rowq" or file.name.startswith("_native"):
+                self.assertTrue(b"pthread_cond_clockwait" in file.read_bytes(), file)
+
     def test_there_is_one_tls_library(self):
         for bundle in bundles():
             names = [file.name for file in binaries(bundle)]

@@ -165,7 +165,11 @@ CommandResult run_command(
         const bool runs = state == ProcessState::running;
         // A background process, such as tee, may still be writing the result.
         const bool has_ended = !runs && (!captured || kill_at || state == ProcessState::failed);
-        if (has_ended && (kill_at || !command.end_calls())) break;
+        if (has_ended && !kill_at && !command.end_calls()) break;
+        // SIGTERM usually ends the shell at once, while the programs that it has started clean up.
+        if (has_ended && kill_at &&
+            (Clock::now() >= *kill_at || platform::processes_in_session(process).empty()))
+            break;
         std::array<pollfd, 2> events{
             {{runs ? ended.get() : -1, POLLIN, 0}, {captured.get(), POLLIN, 0}}};
         const auto timeout = ended ? check_interval : exit_check_interval(Clock::now() - started);

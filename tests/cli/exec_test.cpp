@@ -169,6 +169,17 @@ TEST_P(Commands, inherit_no_file_of_their_worker) {
     EXPECT_EQ(lines("seen")[0], lines("seen")[1]);
 }
 
+TEST_P(Commands, may_clean_up_after_their_shell_has_ended) {
+    std::ofstream(folder / "job") << "trap 'sleep 0.2; echo cleaned >>seen; exit' TERM\n"
+                                     "echo began >>seen; sleep 600 & wait\n";
+    static_cast<void>(run("rowq push -q x"));
+    const auto worker = start("exec " + work("--grace 10ms --exec 'sh job; true'"));
+    ASSERT_TRUE(eventually_says("seen", 1));
+    worker->signal(SIGTERM);
+    EXPECT_EQ(worker->wait().status, 0);
+    EXPECT_EQ(lines("seen"), (std::vector<std::string>{"began", "cleaned"}));
+}
+
 TEST_P(Commands, run_on_an_old_kernel) {
     static_cast<void>(run("rowq push -q x"));
     const auto ended =

@@ -105,9 +105,9 @@ def debian_source(name: str, suite: str) -> tuple[Path, Component]:
 def debian_binaries(name: str, packages: list[str], architecture: str) -> list[Path]:
     """Returns the files of these binary packages, without their dependencies."""
     folder = WORK / name
-    wanted = [f"{package}:{architecture}" for package in packages]
-    once(f"Fetching {name.replace('/', ' ')}", folder, wanted,
-         lambda: run("apt-get", *_apt(), "download", *wanted, cwd=folder))
+    # NAME:ARCHITECTURE would not find the packages that are the same for all architectures.
+    once(f"Fetching {name.replace('/', ' ')}", folder, (packages, architecture),
+         lambda: run("apt-get", *_apt(), f"-oAPT::Architecture={architecture}", "download", *packages, cwd=folder))
     return sorted(folder.glob("*.deb"))
 
 

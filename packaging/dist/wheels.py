@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 
 from archive import write_notices
-from common import JOBS, ROOT, begin, emptied, run
+from common import JOBS, ROOT, begin, emptied, fail, run
 from downloads import Component, conda, conda_component
 from libraries import GLIBC, ROWQ_FLAGS, Target
 
@@ -52,6 +52,11 @@ def build_wheels(target: Target, components: list[Component], folder: Path) -> N
         }
         plain = emptied(work / "plain")
         _call_backend(tools, "build_wheel", plain, settings | {"build-dir": str(work / "cmake")}, environment)
-        run(tools / "bin/auditwheel", "repair", "--only-plat", "--wheel-dir", folder,
-            "--plat", f"manylinux_{GLIBC.replace('.', '_')}_{target.machine}", *plain.iterdir(),
+        # auditwheel accepts only the tags of the machine that it runs on, but chooses any by itself.
+        repaired = emptied(work / "repaired")
+        run(tools / "bin/auditwheel", "repair", "--plat", "auto", "--wheel-dir", repaired, *plain.iterdir(),
             env={"LD_LIBRARY_PATH": str(target.prefix / "lib")})
+        (wheel,) = repaired.iterdir()
+        if f"manylinux_{GLIBC.replace('.', '_')}_{target.machine}" not in wheel.name:
+            fail(f"{wheel.name} is not tagged for glibc {GLIBC}; `auditwheel show` says why")
+        wheel.rename(folder / wheel.name)

@@ -73,9 +73,9 @@ class Files(unittest.TestCase):
         # Whoever can create such a folder could have a plugin or a certificate loaded from it.
         for file in (file for bundle in bundles() for file in binaries(bundle)):
             paths = [text for text in file.read_bytes().split(b"\0") if b"dist-work" in text or b"_placehold_" in text]
-            # Names of source files start with a dot. auditwheel unlinks the compiler's search path,
+            # Names of source files are relative. auditwheel unlinks the compiler's search path,
             # which the next lines check, but leaves its text behind.
-            used = [path for path in paths if not path.startswith(b"./") and not path.endswith(b"/compiler/lib")]
+            used = [path for path in paths if b"./build/" not in path and not path.endswith(b"/compiler/lib")]
             self.assertEqual(used, [], file)
             for search_path in re.findall(r"path: \[(.*)\]", run("readelf", "--dynamic", file).stdout):
                 self.assertTrue(all(one.startswith("$ORIGIN") for one in search_path.split(":")), file)

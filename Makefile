@@ -131,7 +131,7 @@ test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed J
 	@tools/servers run -- tests/frameworks/run "$$ONLY"
 
 test-citus:  ## the tests for Citus, on the existing cluster that ROWQ_TEST_CITUS names
-	@test -n "$$ROWQ_TEST_CITUS" || { echo "set ROWQ_TEST_CITUS; see docs/databases/citus.md" >&2; exit 2; }
+	@test -n "$$ROWQ_TEST_CITUS" || { echo "set ROWQ_TEST_CITUS; see docs/reference/citus.md" >&2; exit 2; }
 	@tools/setup test
 	@tools/build dev rowq_contract
 	@build/dev/tests/rowq_contract --gtest_filter='*/citus'
@@ -192,7 +192,7 @@ fuzz:  ## run each fuzzer for SECONDS=60; ONLY=regex selects fuzzers
 	@tools/build fuzz fuzzers
 	@tools/fuzz $(or $(SECONDS),60) "$$ONLY"
 
-matrix:  ## run the contract and fault tests on other server versions, and write docs/databases/tested.md
+matrix:  ## run the contract and fault tests on other server versions, and write docs/reference/tested-versions.md
 	@tools/setup test
 	@tools/build dev
 	@tools/matrix

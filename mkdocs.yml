@@ -11,7 +11,7 @@ theme:
   font: false  # the default fonts come from another host
   icon:
     logo: material/table-row
-  features: [navigation.tabs, navigation.sections, navigation.top, search.highlight]
+  features: [content.tabs.link, navigation.tabs, navigation.sections, navigation.top, search.highlight]
 extra:
   generator: false
 extra_css: [site.css]
@@ -25,6 +25,8 @@ markdown_extensions:
         - name: mermaid
           class: diagram
           format: !!python/name:pymdownx.superfences.fence_div_format
+  - pymdownx.tabbed:
+      alternate_style: true
   - pymdownx.tasklist:
       custom_checkbox: true
   - toc:
@@ -35,104 +37,104 @@ nav:
   - Home: README.md
   - Tutorial:
       - docs/README.md
-      - docs/tutorial/tutorial.md
-      - docs/tutorial/deployment.md
+      - docs/tutorials/shell.md
+      - docs/tutorials/deployment.md
       - examples/order_service/README.md
   - Python:
-      - Tutorial: docs/python/tutorial.md
-      - docs/python/workers.md
-      - docs/python/django.md
-      - docs/python/testing.md
-      - docs/python/arguments.md
-      - docs/python/queues.md
-      - docs/python/extending.md
-      - docs/python/celery.md
-      - docs/python/reference.md
+      - Tutorial: docs/tutorials/python.md
+      - docs/guides/python/workers.md
+      - docs/guides/python/django.md
+      - docs/guides/python/testing.md
+      - docs/guides/python/arguments.md
+      - docs/guides/python/queues.md
+      - docs/guides/python/extending.md
+      - docs/guides/python/celery.md
+      - docs/reference/python.md
   - How-to guides:
       - Set up:
-          - docs/set-up/install.md
-          - docs/set-up/bench.md
-          - docs/set-up/existing-tables.md
-          - Configure connections: docs/set-up/connections.md
+          - docs/guides/install.md
+          - docs/guides/operations/bench.md
+          - docs/guides/existing-tables.md
+          - Configure connections: docs/guides/operations/connections.md
       - Enqueue jobs:
-          - Publish from C++: docs/enqueue-jobs/publishing.md
-          - docs/enqueue-jobs/other-languages.md
-          - Schedule recurring jobs: docs/enqueue-jobs/schedules.md
-          - Deduplicate jobs: docs/enqueue-jobs/unique-jobs.md
-          - docs/enqueue-jobs/expiry.md
+          - Publish from C++: docs/guides/publishing.md
+          - docs/guides/other-languages.md
+          - Schedule recurring jobs: docs/guides/schedules.md
+          - Deduplicate jobs: docs/guides/unique-jobs.md
+          - docs/guides/expiry.md
       - Handle jobs:
-          - Route kinds of jobs: docs/handle-jobs/kinds.md
-          - Set timeouts and add middleware: docs/handle-jobs/handlers.md
-          - Commit writes with the ack: docs/handle-jobs/transactions.md
-          - Handle jobs in batches: docs/handle-jobs/batches.md
-          - Use coroutines: docs/handle-jobs/asynchronous.md
-          - Receive jobs without a handler: docs/handle-jobs/receiving.md
-          - Post jobs over HTTP: docs/handle-jobs/http-handlers.md
-          - Replace rowq's SQL: docs/handle-jobs/custom-sql.md
-          - Test your handlers: docs/handle-jobs/testing.md
+          - Route kinds of jobs: docs/guides/kinds.md
+          - Set timeouts and add middleware: docs/guides/handlers.md
+          - Commit writes with the ack: docs/guides/transactions.md
+          - Handle jobs in batches: docs/guides/batches.md
+          - Use coroutines: docs/guides/coroutines.md
+          - Receive jobs without a handler: docs/guides/receiving.md
+          - Post jobs over HTTP: docs/guides/http-handlers.md
+          - Replace rowq's SQL: docs/guides/custom-sql.md
+          - Test your handlers: docs/guides/testing.md
       - Workflows:
-          - Return results: docs/workflows/results.md
-          - Run jobs after others: docs/workflows/dependencies.md
-          - Resume with durable steps: docs/workflows/steps.md
-          - Retry, compensate and repair: docs/workflows/failures.md
-      - Relay an outbox: docs/relays/outbox.md
+          - Return results: docs/guides/results.md
+          - Run jobs after others: docs/guides/dependencies.md
+          - Resume with durable steps: docs/guides/steps.md
+          - Retry, compensate and repair: docs/guides/workflow-failures.md
+      - Relay an outbox: docs/guides/outbox.md
       - Share capacity:
-          - Share workers between queues: docs/share-capacity/worker-pools.md
-          - Limit concurrency and rate: docs/share-capacity/limits.md
-          - Be fair to tenants: docs/share-capacity/fairness.md
+          - Share workers between queues: docs/guides/worker-pools.md
+          - Limit concurrency and rate: docs/guides/limits.md
+          - Be fair to tenants: docs/guides/fairness.md
       - Operate:
-          - docs/operate/production.md
-          - docs/operate/privileges.md
-          - docs/operate/runbook.md
-          - docs/operate/admin.md
-          - docs/operate/history.md
-          - docs/operate/errors.md
-          - Use the dashboard: docs/operate/dashboard.md
-          - Monitor workers: docs/operate/metrics.md
-          - Trace jobs: docs/operate/tracing.md
-          - Delete old jobs: docs/operate/retention.md
+          - docs/guides/operations/production.md
+          - docs/guides/operations/privileges.md
+          - docs/guides/operations/runbook.md
+          - docs/guides/operations/admin.md
+          - docs/guides/operations/history.md
+          - docs/guides/operations/error-groups.md
+          - Use the dashboard: docs/guides/operations/dashboard.md
+          - Monitor workers: docs/guides/operations/metrics.md
+          - Trace jobs: docs/guides/operations/tracing.md
+          - Delete old jobs: docs/guides/operations/retention.md
   - Concepts:
       - Delivery:
           - docs/guarantees.md
-          - docs/delivery/life-cycle.md
-          - docs/delivery/outcomes.md
-          - docs/delivery/order.md
-          - docs/delivery/stopping.md
+          - docs/explanations/life-cycle.md
+          - docs/guides/outcomes.md
+          - docs/guides/order.md
+          - docs/guides/stopping.md
       - Claiming:
-          - docs/claiming/claim-strategies.md
-          - docs/claiming/skip-locked.md
-          - docs/claiming/leases.md
-          - docs/claiming/keys.md
+          - docs/explanations/claim-strategies.md
+          - docs/explanations/skip-locked.md
+          - docs/guides/leases.md
+          - docs/guides/lock-keys.md
       - Several servers:
-          - docs/several-servers/failover.md
-          - docs/several-servers/clusters.md
+          - docs/explanations/failover.md
+          - docs/explanations/clusters.md
       - Design:
-          - docs/design/performance.md
+          - docs/explanations/performance.md
           - docs/architecture.md
   - Reference:
       - Interfaces:
-          - CLI: docs/interfaces/cli.md
-          - Configuration file: docs/interfaces/configuration.md
-          - Options: docs/interfaces/options.md
-          - docs/interfaces/commands.md  # generated from the CLI's help
+          - CLI: docs/reference/cli.md
+          - Configuration file: docs/reference/configuration.md
+          - Options: docs/reference/options.md
+          - docs/reference/commands.md  # generated from the CLI's help
           - C++ API: api/index.html  # generated by Doxygen
-          - docs/interfaces/errors.md
-          - docs/interfaces/combinations.md
-          - Reasons of rowq explain: docs/interfaces/explain.md
-          - Findings of rowq doctor: docs/interfaces/doctor.md
-          - docs/interfaces/glossary.md
+          - docs/reference/errors.md
+          - docs/reference/combinations.md
+          - Reasons of rowq explain: docs/reference/explain.md
+          - Findings of rowq doctor: docs/reference/doctor.md
+          - docs/reference/glossary.md
       - Tables:
-          - Job tables: docs/tables/tables.md
-          - docs/tables/control-tables.md
+          - Job tables: docs/reference/tables.md
+          - docs/reference/control-tables.md
       - Databases:
-          - docs/databases/postgresql.md
-          - docs/databases/citus.md
-          - docs/databases/mysql.md
-          - docs/databases/sqlite.md
-          - docs/databases/tested.md
+          - docs/reference/postgresql.md
+          - docs/reference/citus.md
+          - docs/reference/mysql.md
+          - docs/reference/sqlite.md
+          - docs/reference/tested-versions.md
       - Project:
-          - docs/project/upgrade.md
-          - docs/project/compatibility.md
+          - docs/guides/operations/upgrade.md
+          - docs/reference/compatibility.md
           - SECURITY.md
           - CHANGELOG.md
           - CONTRIBUTING.md

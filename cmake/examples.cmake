@@ -1,6 +1,6 @@
 # Each example is also a test: it runs on SQLite in an empty folder and must exit with 0. If NAME.sh
-# exists, it runs instead, with the executable as its argument. Exit status 77 skips the test.
-# The file name becomes the name of the target, so it must be unique across the topic folders.
+# is beside NAME.cpp, it runs instead, with the executable as its argument. Exit status 77 skips the
+# test. The scripts in examples/shell find the CLI on the PATH.
 
 if(NOT ROWQ_SQLITE)
     message(STATUS "Skipping the examples, which need the SQLite driver")
@@ -28,20 +28,19 @@ function(rowq_example source)   # rowq_example(source libraries..)
 endfunction()
 
 # The examples create their tables with the SQLite library.
-file(GLOB examples CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/*/*.cpp)
-list(FILTER examples EXCLUDE REGEX "/(bridges|order_service)/[^/]+$")
+file(GLOB examples CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/cpp/*.cpp)
 if(NOT ROWQ_METRICS)
     list(FILTER examples EXCLUDE REGEX "/metrics\\.cpp$")
 endif()
 if(NOT ROWQ_RELAY)
-    list(FILTER examples EXCLUDE REGEX "/relays/[^/]+$")
+    list(FILTER examples EXCLUDE REGEX "/relay\\.cpp$")
 endif()
 foreach(source ${examples})
     rowq_example(${source} PkgConfig::sqlite3)
     cmake_path(GET source STEM name)
     if(name STREQUAL "metrics")
         target_link_libraries(rowq_example_${name} PRIVATE rowq::metrics)
-    elseif(source MATCHES "/relays/[^/]+$")
+    elseif(name STREQUAL "relay")
         target_link_libraries(rowq_example_${name} PRIVATE rowq::relay)
     endif()
     if(first_example)
@@ -55,13 +54,12 @@ foreach(bridge ${rowq_bridges})
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/${bridge}.cpp rowq_bridge_${bridge})
 endforeach()
 if(TARGET rowq_cli)
-    foreach(script enqueue-jobs/expiry.sh handle-jobs/webhooks.sh operate/history.sh
-            workflows/count_words.sh)
+    file(GLOB scripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/shell/*.sh)
+    foreach(script ${scripts})
         cmake_path(GET script STEM name)
-        add_test(NAME example.${name}
+        add_test(NAME example.shell.${name}
             COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh
-                sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli>
-                ${PROJECT_SOURCE_DIR}/examples/${script})
-        set_tests_properties(example.${name} PROPERTIES TIMEOUT 300 LABELS examples)
+                sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli> ${script})
+        set_tests_properties(example.shell.${name} PROPERTIES TIMEOUT 300 LABELS examples)
     endforeach()
 endif()

@@ -13,7 +13,7 @@ function(rowq_public_target name static)
             CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
         add_library(${target} SHARED $<TARGET_OBJECTS:${static}>)
         add_dependencies(${target} ${static})
-        # Any release may change the ABI (docs/project/compatibility.md), so each has its own
+        # Any release may change the ABI (docs/reference/compatibility.md), so each has its own
         # SONAME.
         set_target_properties(${target} PROPERTIES OUTPUT_NAME ${static} VERSION ${PROJECT_VERSION}
             LINKER_LANGUAGE CXX LINK_DEPENDS ${exports})

@@ -1,5 +1,5 @@
 # Prometheus alert rules for rowq. Adjust the thresholds to your queues; see
-# docs/operate/metrics.md.
+# docs/guides/operations/metrics.md.
 #
 # Every process reports the same rowq_queue_* values for a table, so the rules take their maximum.
 # A kind's counters appear with its first job, so increase() alone would miss that job's outcome.

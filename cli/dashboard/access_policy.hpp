@@ -1,4 +1,4 @@
-// Decides which requests the dashboard serves. docs/operate/dashboard.md explains the threats.
+// Decides which requests the dashboard serves. docs/guides/operations/dashboard.md explains the threats.
 #pragma once
 
 #include "http/server.hpp"

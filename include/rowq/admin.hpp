@@ -116,7 +116,7 @@ struct TableInfo {
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.
 ///
-/// Methods that need the [control tables](docs/tables/control-tables.md) say so. Without them they
+/// Methods that need the [control tables](docs/reference/control-tables.md) say so. Without them they
 /// throw Error `schema` with a hint to run `rowq migrate`. Every method may throw Error `connect`
 /// or `database` if the database fails or refuses, `schema` if the table is not as described, and
 /// `invalid_config` if an argument is invalid or the table lacks a column that the call needs.
@@ -172,7 +172,7 @@ public:
         std::chrono::minutes period = std::chrono::minutes(60)) const;
 
     /// @name The history of runs
-    /// These need the control tables. See docs/operate/history.md.
+    /// These need the control tables. See docs/guides/operations/history.md.
     /// @{
 
     /// Returns one page of records, newest first. Indexes serve the filters by job, kind, outcome and
@@ -217,7 +217,7 @@ public:
     /// Limits a queue across all processes, within 2 s and until delete_limit(). Replaces the limit
     /// with the same `queue` and `per_partition_key`. Running jobs finish. Needs the control tables.
     ///
-    /// Brokers with `use_control_tables(false)` ignore [limits](docs/share-capacity/limits.md).
+    /// Brokers with `use_control_tables(false)` ignore [limits](docs/guides/limits.md).
     void set_limit(const Limit& limit) const;
 
     /// Like set_limit(), for a program's startup. Does nothing if the limit exists and was last
@@ -311,7 +311,7 @@ public:
     /// @}
 
     /// @name Schedules
-    /// All but schedule_stats() need the control tables. See docs/enqueue-jobs/schedules.md.
+    /// All but schedule_stats() need the control tables. See docs/guides/schedules.md.
     /// @{
 
     /// Adds a schedule, or replaces the definition of the one with its name. That keeps its pause,

@@ -111,7 +111,7 @@ public:
         return *this;
     }
     /// Uses the database server's clock, so that a host with a skewed clock neither runs jobs nor
-    /// takes over leases early. See docs/claiming/leases.md for the accuracy. SQLite uses the
+    /// takes over leases early. See docs/guides/leases.md for the accuracy. SQLite uses the
     /// host's clock.
     BrokerOptions& clock(DatabaseClock) {
         config_.uses_database_clock = true;
@@ -122,7 +122,7 @@ public:
     ///
     /// On a server, rowq repeats the hook's statements whenever it has reset a session after a
     /// handler's Tx, so they must be safe to repeat. rowq's own session settings, such as the time
-    /// zone, take precedence. See docs/set-up/connections.md.
+    /// zone, take precedence. See docs/guides/operations/connections.md.
     ///
     /// If the hook throws, connecting fails with `connect`; a running broker backs off and tries
     /// again. Behind a transaction-pooling proxy, connecting fails with `invalid_config`.
@@ -192,7 +192,7 @@ void wake_process(std::string_view table, std::string_view queue);
 ///
 /// A broker and its publishers belong to the process that created them. In a forked child,
 /// starting, subscribing and pushing throw `closed`, stop() and wake() do nothing, and destruction
-/// is safe; create new ones there. See docs/enqueue-jobs/publishing.md.
+/// is safe; create new ones there. See docs/guides/publishing.md.
 ///
 /// @par Thread safety
 /// Methods may be called from any thread. Add and configure subscriptions before start().
@@ -222,7 +222,7 @@ public:
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
     ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If
     ///   the vector is too short, the remaining jobs are retried. It may also take a `Tx&`, whose
-    ///   writes commit only if every job is acked; see docs/handle-jobs/batches.md.
+    ///   writes commit only if every job is acked; see docs/guides/batches.md.
     ///
     /// Exceptions go to Subscription::on_failure(), unless the handler has already settled or moved
     /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not
@@ -288,7 +288,7 @@ public:
     /// @throws Error as start().
     void check();
 
-    /// Validates every subscription (see docs/interfaces/errors.md) and starts the workers in the
+    /// Validates every subscription (see docs/reference/errors.md) and starts the workers in the
     /// background.
     /// @throws Error listing the failed checks. Nothing runs then, and start() may be retried.
     void start();

@@ -10,7 +10,7 @@ namespace rowq {
 /// Selects how a job is claimed. All workers of a table must use the same strategy.
 ///
 /// A table description implies its strategy: see Table::locked_until() and Table::lock_key().
-/// docs/claiming/claim-strategies.md compares them.
+/// docs/explanations/claim-strategies.md compares them.
 enum class ClaimStrategy : std::uint8_t {
     /// An open transaction locks the row while the handler runs. The CLI calls it `row-lock`.
     row_lock,

@@ -1,6 +1,6 @@
 // A job commits with the application's other changes only if it is inserted on the same connection.
 // This interface lets a publisher use the connection of any database client. See
-// docs/enqueue-jobs/publishing.md.
+// docs/guides/publishing.md.
 #pragma once
 
 #include <rowq/value.hpp>

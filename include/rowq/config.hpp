@@ -1,6 +1,6 @@
 // Operators tune workers and retries more often than developers change handlers. So these options can
 // live in a TOML file, which `rowq work` runs and which a program applies to its own handlers.
-// docs/interfaces/configuration.md describes each key.
+// docs/reference/configuration.md describes each key.
 #pragma once
 
 #include <rowq/broker.hpp>

@@ -83,7 +83,7 @@ ROWQ_API void register_table(
     Broker& broker, const AnyTable& table, const RegisterOptions& options = {});
 
 /// Like the above, for a table without a description. With the advisory strategy, an empty lock key
-/// selects the default one; see docs/claiming/keys.md.
+/// selects the default one; see docs/guides/lock-keys.md.
 /// @throws Error `invalid_config` also if the settings are invalid.
 ROWQ_API void register_table(
     Broker& broker, std::string_view table, const Registration& settings,

@@ -19,7 +19,7 @@ using Evidence = std::vector<std::pair<std::string, std::string>>;
 
 /// One reason why a job is not running.
 struct Reason {
-    /// A stable name for scripts, such as "backing_off". docs/interfaces/explain.md lists them.
+    /// A stable name for scripts, such as "backing_off". docs/reference/explain.md lists them.
     std::string code = {};
     std::string message = {};            ///< one sentence
     std::string fix = {};                ///< what to do; empty if nothing is needed
@@ -56,7 +56,7 @@ struct DoctorOptions {
 
 /// A problem that Admin::doctor() found.
 struct Finding {
-    /// A stable name for scripts, such as "missing_claim_index". docs/interfaces/doctor.md lists
+    /// A stable name for scripts, such as "missing_claim_index". docs/reference/doctor.md lists
     /// them.
     std::string code = {};
     Severity severity = Severity::warning; ///< how urgent it is

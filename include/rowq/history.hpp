@@ -1,6 +1,6 @@
 // A job's row says where the job stands, and is usually deleted when it succeeds. The history says
 // what has happened: it has one record for each run, and for each action of an operator.
-// rowq::Admin reads it, and docs/operate/history.md explains it.
+// rowq::Admin reads it, and docs/guides/operations/history.md explains it.
 #pragma once
 
 #include <rowq/any_table.hpp>

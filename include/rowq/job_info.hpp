@@ -94,7 +94,7 @@ struct JobInfo {
 
 /// Something that keeps a worker from running jobs as it should, and that no job's row shows.
 struct WorkerProblem {
-    /// A stable name, such as "settlement_rejected". docs/interfaces/doctor.md lists them.
+    /// A stable name, such as "settlement_rejected". docs/reference/doctor.md lists them.
     std::string code = {};
     std::string message = {};              ///< includes the server's error; untrusted text
     std::optional<std::string> queue = {}; ///< empty if it may concern any queue of the worker

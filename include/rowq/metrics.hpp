@@ -1,4 +1,4 @@
-// Prometheus metrics. Link the CMake target rowq::metrics. See docs/operate/metrics.md for the
+// Prometheus metrics. Link the CMake target rowq::metrics. See docs/guides/operations/metrics.md for the
 // list.
 #pragma once
 

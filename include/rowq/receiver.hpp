@@ -52,7 +52,7 @@ struct Received {
 /// A job *starts* when receive() returns it, and from then on is like a delivery that a handler has
 /// kept. Its lease is renewed, its timeout runs, and a cancellation fires its stop token. Pauses,
 /// limits and order decide what receive() may return. The broker's own threads claim the jobs, so
-/// no call here waits for the database. See docs/handle-jobs/receiving.md.
+/// no call here waits for the database. See docs/guides/receiving.md.
 ///
 /// @par Lifetime
 /// Create it before the broker starts. It may outlive the broker, and is then closed(). Destroying it

@@ -1,5 +1,5 @@
 // A database commit and a publish to a message broker cannot be atomic. So an application commits its
-// events to an outbox table, and a relay publishes them afterwards. See docs/relays/outbox.md.
+// events to an outbox table, and a relay publishes them afterwards. See docs/guides/outbox.md.
 #pragma once
 
 #include <rowq/any_table.hpp>

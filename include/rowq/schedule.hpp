@@ -1,4 +1,4 @@
-// Schedules enqueue a job at recurring times. See docs/enqueue-jobs/schedules.md.
+// Schedules enqueue a job at recurring times. See docs/guides/schedules.md.
 //
 // Declare them with Broker::schedule(), or manage them with Admin.
 #pragma once

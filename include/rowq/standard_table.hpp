@@ -22,7 +22,7 @@ struct StandardTableOptions {
     std::string name = "rowq_jobs";             ///< "table" or "schema.table"; the CLI's `--table`
     ClaimStrategy claim = ClaimStrategy::lease; ///< the CLI's `--claim`
     /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
-    /// table is registered; see docs/claiming/keys.md.
+    /// table is registered; see docs/guides/lock-keys.md.
     std::string lock_key = {};
     /// See Table::order(). With order by key, every push must have a partition key. Default: none.
     /// A table that had its `partition_key` column in rowq 0.10 needs an explicit choice.
@@ -35,7 +35,7 @@ struct StandardTableOptions {
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
-    /// Has Citus distribute the table; see docs/databases/citus.md. Needs the lease strategy. Not
+    /// Has Citus distribute the table; see docs/reference/citus.md. Needs the lease strategy. Not
     /// with FIFO groups or `trigger`. Such a table has no unique keys.
     bool distributed = false;
 };
@@ -83,7 +83,7 @@ ROWQ_API Table<void> create_standard_table(
 /// Like create_standard_table(), for a deployment step such as `rowq init`. It also brings an
 /// existing table up to date: it adds missing columns, indexes and the trigger.
 ///
-/// The table may be in use; docs/project/upgrade.md says how long its writers wait. Each index must
+/// The table may be in use; docs/guides/operations/upgrade.md says how long its writers wait. Each index must
 /// be built within the broker's statement timeout. Restart the workers before using a new column.
 ROWQ_API void init_standard_table(
     Broker& broker, const StandardTableOptions& options = {},

@@ -78,7 +78,7 @@ public:
     /// by weight. Queues with a backlog take turns at prefetching a few jobs.
     ///
     /// A running handler is never preempted. A delivery that a handler keeps does not occupy a
-    /// worker. See docs/share-capacity/worker-pools.md.
+    /// worker. See docs/guides/worker-pools.md.
     ///
     /// @param pool All subscriptions that use its name must give the same count.
     /// @param share Default: an equal share.
@@ -170,7 +170,7 @@ public:
     }
 
     /// Deletes this queue's done jobs in the background once they ended `age` ago. Requires a
-    /// table that keeps done jobs and records a time; see docs/operate/retention.md.
+    /// table that keeps done jobs and records a time; see docs/guides/operations/retention.md.
     /// @param age 0 to 100 years. Default: they are never deleted.
     Subscription& keep_done(std::chrono::milliseconds age) {
         options_->keep_done = age;

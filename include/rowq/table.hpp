@@ -434,14 +434,14 @@ public:
     ///
     /// Workers visit the buckets in turn, so the claim order applies only within a bucket.
     /// Publishers put all jobs of a partition key into one bucket. Needs PostgreSQL and the lease
-    /// strategy; docs/databases/citus.md lists the features that Broker::start() refuses with it.
+    /// strategy; docs/reference/citus.md lists the features that Broker::start() refuses with it.
     [[nodiscard]] constexpr Table bucket(std::string_view column) const {
         return with(detail::Role::bucket, column, true);
     }
 
     /// Sets the nullable column for the keys of Publisher::push_unique(): text, or `varbinary(255)`
     /// on MySQL and MariaDB. The table also needs a nullable `bigint` column named `unique_slot`
-    /// and a unique index; see docs/enqueue-jobs/unique-jobs.md. Workers refuse a description that
+    /// and a unique index; see docs/guides/unique-jobs.md. Workers refuse a description that
     /// omits them.
     [[nodiscard]] constexpr Table unique_key(std::string_view column) const {
         return with(detail::Role::unique_key, column, true)

@@ -33,7 +33,7 @@ namespace rowq {
 /// of at most 1,100 bytes, which is empty if the error is blank.
 ///
 /// Understands the stack traces of Python, Node.js, Java, Go and Ruby, also amid log output. Of other
-/// text, it takes the line that looks most like an error. See docs/operate/errors.md.
+/// text, it takes the line that looks most like an error. See docs/guides/operations/error-groups.md.
 [[nodiscard]] ROWQ_API std::string error_summary(std::string_view error);
 
 /// Returns 16 hexadecimal digits that are equal for jobs of one kind that failed for one cause: a

@@ -1,4 +1,4 @@
-// The options and results of a push with a unique key. See docs/enqueue-jobs/unique-jobs.md.
+// The options and results of a push with a unique key. See docs/guides/unique-jobs.md.
 #pragma once
 
 #include <rowq/detail/api.hpp>

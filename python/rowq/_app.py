@@ -79,11 +79,11 @@ class App:
       A `Connector` replaces this and the next five arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
-    - `order`: the [order](queues.md#run-jobs-in-order) of all queues, with which a missing table is
+    - `order`: the [order](../guides/python/queues.md#run-jobs-in-order) of all queues, with which a missing table is
       created. Default: that of the table, or else none.
-    - `config`: a [configuration file](workers.md#the-configuration-file). Raises `ConfigError` if
+    - `config`: a [configuration file](../guides/python/workers.md#the-configuration-file). Raises `ConfigError` if
       it is invalid.
-    - `options`: the [options of connections](../interfaces/options.md#connections), such as
+    - `options`: the [options of connections](options.md#connections), such as
       `pool_size`. They override the file.
     - `create_tables`: whether to create a missing table, with the control tables.
     - `codec`: converts arguments and results. Default: `Codec()`.
@@ -136,7 +136,7 @@ class App:
           the job dead. Default: all.
         - `on_success`, `on_retry`, `on_death`: hooks like those of the app, for this task alone.
         - `codec`: replaces that of the app.
-        - the [options of kinds](../interfaces/options.md#kinds), such as `max_attempts`, `backoff`
+        - the [options of kinds](options.md#kinds), such as `max_attempts`, `backoff`
           and `timeout`.
 
         Raises `ConfigError` for an invalid option, or a kind that another function has.
@@ -179,11 +179,11 @@ class App:
     def queue(
         self, name: str, *, priority: int = 0, weight: int = 1, **options: Unpack[QueueOptions]
     ) -> None:
-        """Declares a [queue](queues.md), which workers then serve even if no task names it.
+        """Declares a [queue](../guides/python/queues.md), which workers then serve even if no task names it.
 
         - `priority`: a queue gets a worker only while those with lower values have no due job.
         - `weight`: its share of the jobs among queues of equal priority, from 1 to 1,000,000.
-        - the [options of subscriptions and kinds](../interfaces/options.md#subscriptions), such as
+        - the [options of subscriptions and kinds](options.md#subscriptions), such as
           `order`, `fair` and `keep_dead`. `workers` gives the queue workers of its own.
 
         A further call for the queue adds to its options. Raises `ConfigError`.
@@ -209,7 +209,7 @@ class App:
         rate: str | None = None,
         per_partition_key: bool = False,
     ) -> None:
-        """Declares a [limit](../share-capacity/limits.md) for a queue, across all workers.
+        """Declares a [limit](../guides/limits.md) for a queue, across all workers.
 
         `concurrency` is the number of jobs that run at once, and `rate` a text such as "100/1m".
         A starting worker stores the limit, and it stays until `rowq limit` removes it. A restart
@@ -239,7 +239,7 @@ class App:
         """Has the workers push `job` at the times of `cron`, or `every` so often.
 
         It runs while a worker whose code declares it does, so you can
-        [remove or rename it](../enqueue-jobs/schedules.md#removing-and-renaming) in any release.
+        [remove or rename it](../guides/schedules.md#removing-and-renaming) in any release.
         `missed` says which runs to make up after downtime, and `overlap` what to do while the
         previous job is unfinished. No result is kept. Raises `ConfigError`.
         """
@@ -309,7 +309,7 @@ class App:
         """Passes every push through `middleware(jobs, push)`, which returns `push(jobs)`.
 
         It may change the list of `NewJob`s, or raise to refuse them. The first one added is
-        outermost. See [extending](extending.md).
+        outermost. See [extending](../guides/python/extending.md).
         """
         self._publisher.middleware.append(middleware)
         return middleware

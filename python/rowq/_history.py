@@ -20,7 +20,7 @@ class RunFilter(TypedDict, total=False):
     """The keywords of `History.runs` and `History.stats`. A run must meet all that are not None.
 
     - `job`, `queue`, `kind`, `host`: the exact id or name.
-    - `outcome`: one [outcome](../operate/history.md#outcomes), or a list of them.
+    - `outcome`: one [outcome](../guides/operations/history.md#outcomes), or a list of them.
     - `key`: the exact partition key or unique key.
     - `search`: occurs in the arguments' JSON, the error or the log. Case matters.
     - `since`, `until`: when the run ended, as a `datetime` with a time zone, or a duration ago.
@@ -86,7 +86,7 @@ class RunStats:
 
 @dataclass(frozen=True)
 class HistorySettings:
-    """[What the history keeps](../operate/history.md#choose-what-is-kept)."""
+    """[What the history keeps](../guides/operations/history.md#choose-what-is-kept)."""
 
     enabled: bool
     payload_bytes: int
@@ -96,7 +96,7 @@ class HistorySettings:
 
 
 class History:
-    """The [history of runs](../operate/history.md); see `App.history`. Thread safe.
+    """The [history of runs](../guides/operations/history.md); see `App.history`. Thread safe.
 
     Its methods raise `ConfigError` for an invalid argument, and `SchemaError` until `rowq migrate`
     has run on a database from an older rowq.

@@ -50,7 +50,7 @@ class WorkerOptions(DeclaredWorkerOptions):
     - `drain`: ends the worker when no job is due, running, scheduled or retrying.
     - `stuck_after`: how long a task may continue after its timeout.
 
-    The others are [rowq's common options](../interfaces/options.md). None stands for the value of
+    The others are [rowq's common options](options.md). None stands for the value of
     the app's configuration file, or else for the default. All queues share the `workers`.
     """
 

@@ -1,4 +1,4 @@
-"""Keeps rowq's tables in a database whose schema Alembic manages; see docs/python/tutorial.md.
+"""Keeps rowq's tables in a database whose schema Alembic manages; see docs/tutorials/python.md.
 
 Autogenerate drops every table that no model describes, and with rowq's tables all queued jobs.
 """

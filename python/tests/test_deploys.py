@@ -41,7 +41,7 @@ def test_a_renamed_schedule_runs_under_one_name_and_a_removed_one_stops(url):
 def roles(url, server):
     """An app for each user of the page on privileges."""
     command("rowq", "init")
-    page = (Path(__file__).parents[2] / "docs/operate/privileges.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/guides/operations/privileges.md").read_text()
     prefix, apps, is_postgres = f"u{uuid.uuid4().hex[:12]}_", {}, server == "postgres"
     grants = re.findall(r"(?s)```sql\n(.*?);\n```", page)[0 if is_postgres else 1]
     owner = (
@@ -155,7 +155,7 @@ def report():
 
 
 def test_the_documented_command_of_ones_own_calls_the_hooks_in_each_process(app):
-    page = (Path(__file__).parents[2] / "docs/python/workers.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/guides/python/workers.md").read_text()
     Path("work.py").write_text(re.search(r"(?s)```python\n(import argparse.*?)```", page)[1])
     Path("tasks.py").write_text("""
 import rowq

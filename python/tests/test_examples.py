@@ -25,6 +25,14 @@ def test_the_tutorial(start, monkeypatch):
     eventually(lambda: "ZeroDivisionError" in command("rowq", "ls", "--state", "dead"))
 
 
+@pytest.mark.parametrize("name", sorted(path.name for path in EXAMPLES.glob("guides/*.py")))
+def test_an_example_of_the_guides(name, monkeypatch):
+    """Each runs on SQLite in an empty folder, and checks its own result."""
+    monkeypatch.delenv("ROWQ_DB")
+    shutil.copy(EXAMPLES / "guides" / name, ".")
+    command("python", name)
+
+
 def test_fastapi(url):
     with TestClient(runpy.run_path(EXAMPLES / "fastapi_signup/main.py")["app"]) as client:
         job = client.post("/users?email=a@example.org").json()["job"]

@@ -1,4 +1,4 @@
-"""The example of docs/python/celery.md."""
+"""The example of docs/guides/python/celery.md."""
 
 import runpy
 from pathlib import Path

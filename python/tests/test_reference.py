@@ -1,4 +1,4 @@
-"""docs/python/reference.md is made from the docstrings. ROWQ_UPDATE_GOLDEN=1 rewrites it."""
+"""docs/reference/python.md is made from the docstrings. ROWQ_UPDATE_GOLDEN=1 rewrites it."""
 
 import inspect
 import os
@@ -7,7 +7,7 @@ from pathlib import Path
 import rowq
 from rowq.testing import TestQueue
 
-PAGE = Path(__file__).parents[2] / "docs/python/reference.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/python.md"
 FIRST = "App Task PushOptions NewJob Job JobResult JobInfo Group GroupStatus current_job Delivery"
 
 

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 HEADERS = Path(__file__).resolve().parents[2] / "include/rowq"
-DOCS = HEADERS.parents[1] / "docs/interfaces"
+DOCS = HEADERS.parents[1] / "docs/reference"
 ONLY_IN_CONFIG = {"backlog_refresh", "listen", "log_format", "password_command"}  # have no setter
 
 

@@ -1,4 +1,4 @@
-// Generates docs/interfaces/combinations.md from the rule table.
+// Generates docs/reference/combinations.md from the rule table.
 #include "engine/preflight/rules.hpp"
 #include "support/golden_file.hpp"
 
@@ -41,7 +41,7 @@ A subscription's options work together, except as listed here. These combination
     for (const auto& [name, rows] : sections)
         page += fmt::format(
             "\n## A{}\n| excludes | because | instead |\n|---|---|---|\n{}", name.substr(1), rows);
-    expect_golden("../../../docs/interfaces/combinations.md", page);
+    expect_golden("../../../docs/reference/combinations.md", page);
 }
 
 }} // namespace rowq::test

@@ -1,4 +1,4 @@
-// Generates docs/delivery/life-cycle.md from the transition table.
+// Generates docs/explanations/life-cycle.md from the transition table.
 #include "model/lifecycle/transitions.hpp"
 #include "support/golden_file.hpp"
 
@@ -48,7 +48,7 @@ std::string transition_rows() {
 }
 
 TEST(LifeCyclePage, shows_every_transition) {
-    expect_golden("../../../docs/delivery/life-cycle.md", R"(# A job's life cycle
+    expect_golden("../../../docs/explanations/life-cycle.md", R"(# A job's life cycle
 <!-- Generated from src/model/lifecycle/transitions.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
 
 A job is always in one state, which `rowq ls` shows. Workers, operators, unique pushes and retention all
@@ -67,15 +67,15 @@ stateDiagram-v2
     [*] --> queued: push
 )" + diagram_arrows() + R"(```
 
-- A job that would be `due` is `deferred` while another job has its [unique key](../enqueue-jobs/unique-jobs.md).
-- `failed_by_dependency` is shown as `dead`. Such a job is revived when its [parent](../workflows/dependencies.md) is.
-- A job [expires](../enqueue-jobs/expiry.md) only if it has never started.
+- A job that would be `due` is `deferred` while another job has its [unique key](../guides/unique-jobs.md).
+- `failed_by_dependency` is shown as `dead`. Such a job is revived when its [parent](../guides/dependencies.md) is.
+- A job [expires](../guides/expiry.md) only if it has never started.
 - A job that was cancelled or expired during a wait returns to `waiting` when it is redriven.
 - A table that keeps no finished jobs deletes a job that is `done`.
 
 ## All transitions
-The events from `ack` to `die` are a handler's [outcomes](outcomes.md). Those from `retry_now` to
-`remove` are an [operator's actions](../operate/admin.md). `prune` is retention or `rowq purge`.
+The events from `ack` to `die` are a handler's [outcomes](../guides/outcomes.md). Those from `retry_now` to
+`remove` are an [operator's actions](../guides/operations/admin.md). `prune` is retention or `rowq purge`.
 
 | event | from | to | the job's result |
 |---|---|---|---|

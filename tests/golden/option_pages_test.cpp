@@ -67,31 +67,31 @@ An option has one name in the [configuration file](configuration.md), on the com
 |---|---|---|---|
 | a duration | `poll_interval = "500ms"` | `--poll-interval 500ms` | `poll_interval=0.5`, or a `timedelta` |
 | two durations | `backoff = "10s..1h"` | `--backoff 10s..1h` | `backoff=(10, 3600)` |
-| [weights](../share-capacity/fairness.md) | `fair = {{ acme = 3 }}` | `--fair acme=3`, except for `rowq-worker` | `fair={{"acme": 3}}` |
+| [weights](../guides/fairness.md) | `fair = {{ acme = 3 }}` | `--fair acme=3`, except for `rowq-worker` | `fair={{"acme": 3}}` |
 
 ## Connections
 Set these at the top of the file, on any `rowq` command, or on `rowq.App`.
-See [Connections](../set-up/connections.md).
+See [Connections](../guides/operations/connections.md).
 
 {}
 ## The worker process
 Set these at the top of the file, or on `rowq work`, `rowq relay` or `rowq-worker`.
-`rowq.WorkerOptions` has only `grace`. See [metrics and logs](../operate/metrics.md).
+`rowq.WorkerOptions` has only `grace`. See [metrics and logs](../guides/operations/metrics.md).
 
 {}
 ## Subscriptions
 Set these in `[defaults]`, a `[[subscription]]` or a `[[relay]]`, on those three commands, or in
-`rowq.WorkerOptions`. Python has no batches, and a [relay](../relays/outbox.md) has defaults of its own.
+`rowq.WorkerOptions`. Python has no batches, and a [relay](../guides/outbox.md) has defaults of its own.
 
 {}
 ## Kinds
 Set these like those of a subscription, or for one kind in a `[[subscription.kind]]` or on `@app.task`.
-See [outcomes](../delivery/outcomes.md#when-a-handler-throws).
+See [outcomes](../guides/outcomes.md#when-a-handler-throws).
 
 {})";
     using enum Option::Scope;
     expect_golden(
-        "../../../docs/interfaces/options.md",
+        "../../../docs/reference/options.md",
         fmt::format(
             page, option_table({connection}), option_table({worker, service}),
             option_table({subscription, batch}), option_table({kind})));

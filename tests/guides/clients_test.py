@@ -1,4 +1,4 @@
-"""Runs the programs of docs/enqueue-jobs/other-languages.md, with the privileges of a publisher."""
+"""Runs the programs of docs/guides/other-languages.md, with the privileges of a publisher."""
 
 import json
 import os
@@ -21,7 +21,7 @@ class Clients:
 
     def test_unique_jobs(self):
         self.rowq("owner", "init")
-        blocks = support.code_blocks("enqueue-jobs/other-languages.md", "sql")
+        blocks = support.code_blocks("guides/other-languages.md", "sql")
         statement = blocks[2 if isinstance(self, support.Mysql) else 1]
         if isinstance(self, support.Server):
             statement = re.sub(r":(\w+)", r"%(\1)s", statement)
@@ -42,7 +42,7 @@ class Clients:
         self.assertEqual(push("g"), 1)
 
     def check(self, program):
-        self.sql(support.code_blocks("enqueue-jobs/other-languages.md", "sql")[0])
+        self.sql(support.code_blocks("guides/other-languages.md", "sql")[0])
         if isinstance(self, support.Server):
             self.sql(f"GRANT INSERT ON users TO {self.name}_publisher")
         start = datetime.now(timezone.utc)

@@ -1,4 +1,4 @@
-"""Checks that each user of docs/operate/privileges.md can do its work, and not that of the others."""
+"""Checks that each user of docs/guides/operations/privileges.md can do its work, and not that of the others."""
 
 import subprocess
 import time

@@ -63,7 +63,7 @@ class Sqlite(Database):
 
 
 class Server(Database):
-    """Also creates the users of docs/operate/privileges.md, and runs its code block number `grants`."""
+    """Also creates the users of docs/guides/operations/privileges.md, and runs its code block number `grants`."""
 
     def create(self):
         admin = os.environ.get(self.variable)
@@ -84,7 +84,7 @@ class Server(Database):
 
     def setUp(self):
         super().setUp()
-        grants = code_blocks("operate/privileges.md", "sql")[self.grants]
+        grants = code_blocks("guides/operations/privileges.md", "sql")[self.grants]
         self.sql(re.sub(r"\bjobs_", f"{self.name}_", grants))
 
 

@@ -31,7 +31,7 @@ class Tutorial(unittest.TestCase):
         return output
 
     def test_first_steps(self):
-        self.assertIn("the mail server is down", self.follow("tutorial/tutorial.md"))
+        self.assertIn("the mail server is down", self.follow("tutorials/shell.md"))
 
     def test_deployment(self):
-        self.assertIn("exit status 65: the card has expired", self.follow("tutorial/deployment.md"))
+        self.assertIn("exit status 65: the card has expired", self.follow("tutorials/deployment.md"))

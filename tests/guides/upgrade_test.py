@@ -1,4 +1,4 @@
-"""Follows docs/project/upgrade.md, on a database that the previous release has filled."""
+"""Follows docs/guides/operations/upgrade.md, on a database that the previous release has filled."""
 
 import os
 import subprocess
@@ -7,7 +7,7 @@ from contextlib import closing
 
 import support
 
-PAGE = "project/upgrade.md"
+PAGE = "guides/operations/upgrade.md"
 PREVIOUS = os.environ.get("ROWQ_PREVIOUS", "")
 WORK = "work", "--drain", "--exec", "cat; echo"
 

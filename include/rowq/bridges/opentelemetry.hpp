@@ -1,6 +1,6 @@
 // Traces pushes and handlers with OpenTelemetry, following its conventions for messaging spans.
 // Needs the headers of the opentelemetry-cpp API; your program sets up the SDK. See
-// docs/operate/tracing.md.
+// docs/guides/operations/tracing.md.
 #pragma once
 
 #include <rowq/error.hpp>

@@ -14,7 +14,7 @@ namespace rowq::detail::cron {
 using LocalMinute = std::chrono::local_time<std::chrono::minutes>;
 
 // Parses five-field cron expressions and finds the wall-clock times that match them.
-// Pure: knows neither time zones nor the current time. docs/enqueue-jobs/schedules.md gives the
+// Pure: knows neither time zones nor the current time. docs/guides/schedules.md gives the
 // syntax.
 class CronExpression {
 public:

@@ -1,4 +1,4 @@
-// Which features exclude or need each other. The startup checks and docs/interfaces/combinations.md
+// Which features exclude or need each other. The startup checks and docs/reference/combinations.md
 // both come from this one table. Add a rule only for a combination that cannot be made safe.
 #pragma once
 

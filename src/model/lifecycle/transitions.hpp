@@ -4,7 +4,7 @@
 // itself what else has to change, two paths to the same state would sooner or later disagree. So they
 // only name the event, and this table gives the rest. It does no I/O.
 //
-// lifecycle/encoding.hpp says how a row stores its state. The diagram in docs/delivery/life-cycle.md
+// lifecycle/encoding.hpp says how a row stores its state. The diagram in docs/explanations/life-cycle.md
 // and the test of all pairs are generated from this table.
 #pragma once
 

@@ -8,5 +8,5 @@ find_package(SQLite3 REQUIRED)
 
 add_subdirectory(../../.. rowq)
 
-add_executable(welcome ../../../examples/tutorial/welcome.cpp)
+add_executable(welcome ../../../examples/cpp/welcome.cpp)
 target_link_libraries(welcome PRIVATE rowq::rowq)

@@ -7,7 +7,7 @@
 
 namespace rowq::detail::admin {
 
-// Returns at least one reason, the decisive one first. docs/interfaces/explain.md lists the codes.
+// Returns at least one reason, the decisive one first. docs/reference/explain.md lists the codes.
 [[nodiscard]] std::vector<Reason> decide_reasons(const JobFacts& facts);
 
 // Returns "45 s", "3 min", "5 h" or "12 days".

@@ -17,7 +17,7 @@
 
 namespace rowq::detail::sql {
 
-// The thresholds that no DoctorOptions field sets. docs/interfaces/doctor.md quotes them.
+// The thresholds that no DoctorOptions field sets. docs/reference/doctor.md quotes them.
 namespace threshold {
 
 // The findings per probe. A pile-up has hundreds of victims, and the first few show its cause.

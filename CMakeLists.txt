@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(rowq VERSION 0.10.0 LANGUAGES CXX
+project(rowq VERSION 0.11.0 LANGUAGES CXX
     DESCRIPTION "Durable job queues in SQL tables")
 
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)

@@ -1,11 +1,11 @@
-# Developer commands that wrap CMake and tools/. `make help` lists them.
+# Developer commands that wrap CMake and tools/. `make help` lists the first ten, `make help-all` the rest.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-tidy check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
+	test-guides test-model test-clusters test-citus demo-ui docs format clean help help-all install package test-package \
 	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
 	check-newest coverage test-python-versions test-python-asan test-posix check-portable dist test-dist
 
@@ -197,7 +197,7 @@ matrix:  ## run the contract and fault tests on other server versions, and write
 	@tools/build dev
 	@tools/matrix
 
-bench: bench-build  ## write bench/RESULTS.md in about 45 minutes; ONLY=W7 prints one section
+bench: bench-build  ## write bench/RESULTS.md in about 50 minutes; ONLY=W7 prints one section
 	@tools/setup bench
 	@bench/run short "$$ONLY"
 
@@ -214,7 +214,7 @@ bench-build:
 	@tools/setup test
 	@tools/build dev benchmarks
 
-check-static:
+check-static:  ## check formatting, includes, documentation and the public headers
 	@tools/setup check
 	@tools/check-format
 	@tools/check-includes
@@ -223,7 +223,7 @@ check-static:
 	@tools/build quick all rowq_headers
 	@tools/run-tests --build build/quick --check-tiers --list >/dev/null
 
-check-tidy:
+check-tidy:  ## run clang-tidy
 	@tools/setup check
 	@tools/check-tidy --unity
 
@@ -256,5 +256,13 @@ format:  ## format the sources with clang-format
 clean:  ## delete everything that was built
 	rm -rf build
 
-help:  ## list these targets
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-26s %s\n' "$$name" "$$text"; done
+first_targets = build|demo|test|test-python|test-slow|check-static|format|docs|install|clean
+list_targets = sed -nE 's/^($(1)):[^\#]*\#\# (.*)/  make \1|\2/p' Makefile | \
+	while IFS='|' read -r name text; do printf '%-28s %s\n' "$$name" "$$text"; done
+
+help:
+	@$(call list_targets,$(first_targets))
+	@echo 'A change must pass .ci/run. `make help-all` lists every target.'
+
+help-all:
+	@$(call list_targets,[a-z-]+)

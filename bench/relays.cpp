@@ -106,7 +106,7 @@ struct Outbox {
               broker, {.name = "jobs", .claim = claim, .order = order, .trigger = trigger})) {}
 
     double drain_rate(Subscription subscription, long long jobs) {
-        const bool has_keys = groups_by_key(AnyTable(table).order());
+        const bool has_keys = orders_by_key(AnyTable(table).order());
         std::string rows;
         for (int key = 0; key < key_count; ++key)
             rows += fmt::format(

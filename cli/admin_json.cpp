@@ -44,9 +44,10 @@ json progress_json(const JobProgress& progress) {
 }
 
 json node_json(const WorkflowNode& node) {
-    json object{{"type", to_string(node.type)}, {"name", node.name}, {"state", node.state}};
+    const auto type = node.type == WorkflowNode::Type::job_group ? "job_group" : to_string(node.type);
+    json object{{"type", type}, {"name", node.name}, {"state", node.state}};
     put_text(object, "kind", node.kind);
-    if (node.group) object["group"] = AdminJson::of(*node.group);
+    if (node.job_group) object["job_group"] = AdminJson::of(*node.job_group);
     return object;
 }
 
@@ -265,19 +266,19 @@ json AdminJson::of(const JobWorkflow& workflow) const {
         {"graph", graph_json(workflow.graph)}};
     if (workflow.result) object["result"] = of(*workflow.result);
     if (workflow.result_truncated) object["result"]["value_truncated"] = true;
-    if (workflow.group) object["group"] = of(*workflow.group);
+    if (workflow.job_group) object["job_group"] = of(*workflow.job_group);
     if (workflow.more_steps) object["more_steps"] = true;
     return object;
 }
 
-json AdminJson::of(const GroupStatus& group) {
-    return {{"name", group.name},           {"state", group_state(group)},
+json AdminJson::of(const JobGroupStatus& group) {
+    return {{"name", group.name},           {"state", job_group_state(group)},
             {"complete", group.complete()}, {"pending", group.pending},
             {"done", group.done},           {"failed", group.failed}};
 }
 
-json AdminJson::of(const GroupDetails& details) {
-    auto object = of(details.group);
+json AdminJson::of(const JobGroupDetails& details) {
+    auto object = of(details.job_group);
     object["graph"] = graph_json(details.graph);
     return object;
 }

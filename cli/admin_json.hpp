@@ -26,8 +26,8 @@ public:
     [[nodiscard]] nlohmann::json of(const Explanation& explanation) const;
     [[nodiscard]] nlohmann::json of(const JobResult& result) const;
     [[nodiscard]] nlohmann::json of(const JobWorkflow& workflow) const;
-    [[nodiscard]] static nlohmann::json of(const GroupStatus& group);
-    [[nodiscard]] static nlohmann::json of(const GroupDetails& details);
+    [[nodiscard]] static nlohmann::json of(const JobGroupStatus& group);
+    [[nodiscard]] static nlohmann::json of(const JobGroupDetails& details);
     [[nodiscard]] static nlohmann::json of(const CancelCounts& result);
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);

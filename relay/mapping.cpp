@@ -99,7 +99,7 @@ void Mapping::read_column(const AnyTable& table, const std::string& column) {
 }
 
 std::optional<std::string> Mapping::key_of(const Delivery& job) const {
-    return groups_by_queue(order_) ? job.queue() : job.partition_key();
+    return orders_by_queue(order_) ? job.queue() : job.partition_key();
 }
 
 // A message broker or a consumer discards a message whose id it has seen. Other tables, other databases

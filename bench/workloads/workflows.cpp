@@ -108,10 +108,11 @@ double group_rate(const WorkloadCase& run, long long members) {
     const auto database = make_database(run.server);
     std::optional<WorkflowBench> bench(std::in_place, url_of(*database), run.strategy);
     const auto table = bench->table;
-    const auto first = bench->publisher.push("time", {.group = "all"});
-    bench->fill(members - 1, {.group = "all"});
-    const auto callback = bench->publisher.push("time", {.keep_result = 1h, .after_group = "all"});
-    bench->client.close_group("all");
+    const auto first = bench->publisher.push("time", {.job_group = "all"});
+    bench->fill(members - 1, {.job_group = "all"});
+    const auto callback =
+        bench->publisher.push("time", {.keep_result = 1h, .after_job_group = "all"});
+    bench->client.close_job_group("all");
     analyze_with_promises(*database);
     bench.reset(); // no thread or connection may exist across fork()
     database->forget_session();
@@ -157,11 +158,11 @@ ChainTimes chain_times(const WorkloadCase& run) {
         if (job > length) plain += latency; // the first push connects
         std::this_thread::sleep_for(5ms);   // lets the queue become idle
     }
-    bench.client.open_group("start"); // holds the chain until all of it is pushed
-    auto parent = bench.publisher.push("0", {.keep_result = 1h, .after_group = "start"});
+    bench.client.open_job_group("start"); // holds the chain until all of it is pushed
+    auto parent = bench.publisher.push("0", {.keep_result = 1h, .after_job_group = "start"});
     for (std::size_t job = 1; job < length; ++job)
         parent = bench.publisher.push(std::to_string(job), {.keep_result = 1h, .after = {parent}});
-    bench.client.close_group("start");
+    bench.client.close_job_group("start");
     const Seconds chain = start_of(length - 1) - start_of(0);
     bench.errors->require_none();
     return {1e6 * chain.count() / (length - 1), 1e6 * plain.count() / length};

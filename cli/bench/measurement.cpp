@@ -133,7 +133,7 @@ void Measurement::measure_latency() {
     auto payload = random_payload(settings_.payload_size);
 
     // These jobs open the connections and prepare the statements, so their latency is discarded.
-    stamp(payload, SteadyClock::now());
+    write_push_time(payload, SteadyClock::now());
     publisher.push_many(std::vector(settings_.workers, payload));
     wait_for(workers, settings_.workers);
     static_cast<void>(workers.tally->take_latencies());
@@ -151,7 +151,7 @@ void Measurement::measure_latency() {
             std::this_thread::sleep_until(std::min(next, now + check_interval));
             continue;
         }
-        stamp(payload, SteadyClock::now());
+        write_push_time(payload, SteadyClock::now());
         publisher.push(payload);
         ++pushed;
         next = std::max(next + interval, SteadyClock::now()); // no burst after a slow push

@@ -21,15 +21,15 @@ inline constexpr std::size_t min_payload_size = 20; // the digits of any time
 }
 
 // Overwrites the beginning of a payload of at least min_payload_size bytes.
-inline void stamp(std::string& payload, std::chrono::steady_clock::time_point now) {
+inline void write_push_time(std::string& payload, std::chrono::steady_clock::time_point now) {
     auto digits = std::to_string(now.time_since_epoch().count());
     digits.resize(min_payload_size, ' ');
     payload.replace(0, digits.size(), digits);
 }
 
 [[nodiscard]] inline Seconds age_of(
-    std::string_view stamped, std::chrono::steady_clock::time_point now) {
-    const auto ticks = std::stoll(std::string(stamped.substr(0, min_payload_size)));
+    std::string_view payload, std::chrono::steady_clock::time_point now) {
+    const auto ticks = std::stoll(std::string(payload.substr(0, min_payload_size)));
     return now.time_since_epoch() - std::chrono::steady_clock::duration(ticks);
 }
 

@@ -17,19 +17,19 @@ namespace rowq::cli {
 
 namespace {
 
-using PauseScope = std::optional<std::string>; // a queue; empty: the whole table
+using PauseTarget = std::optional<std::string>; // a queue; empty: the whole table
 
 void print_pause_state(
-    const GlobalOptions& globals, const PauseScope& queue, bool paused, bool changed) {
+    const GlobalOptions& globals, const PauseTarget& queue, bool paused, bool changed) {
     if (globals.json) {
         nlohmann::json object{{"table", globals.table}, {"paused", paused}, {"changed", changed}};
         if (queue) object["queue"] = *queue;
         print_json(object);
     } else if (!globals.quiet) {
-        const auto scope = queue ? "queue " + *queue : "table " + globals.table;
-        const auto text = !changed ? scope + (paused ? " is paused already" : " is not paused")
-                          : paused ? "paused " + scope + "; running jobs will finish"
-                                   : "resumed " + scope;
+        const auto target = queue ? "queue " + *queue : "table " + globals.table;
+        const auto text = !changed ? target + (paused ? " is paused already" : " is not paused")
+                          : paused ? "paused " + target + "; running jobs will finish"
+                                   : "resumed " + target;
         print_line(printable(on_one_line(text)));
     }
     flush_output();
@@ -53,7 +53,7 @@ void warn_about_pause(const GlobalOptions& globals, const std::string& text) {
     print_error(fmt::format("rowq: warning: {}\n", printable(on_one_line(text))));
 }
 
-void run_pause(const GlobalOptions& globals, const PauseScope& queue) {
+void run_pause(const GlobalOptions& globals, const PauseTarget& queue) {
     static_cast<void>(resolve_queue(describe(globals), queue));
     const AdminSession session(globals);
     print_pause_state(globals, queue, true, session.admin.pause(queue));
@@ -64,7 +64,7 @@ void run_pause(const GlobalOptions& globals, const PauseScope& queue) {
                 "queue {} has no jobs and no workers; check its name with \"rowq stats\"", *queue));
 }
 
-void run_resume(const GlobalOptions& globals, const PauseScope& queue) {
+void run_resume(const GlobalOptions& globals, const PauseTarget& queue) {
     static_cast<void>(resolve_queue(describe(globals), queue));
     const AdminSession session(globals);
     print_pause_state(globals, queue, false, session.admin.resume(queue));
@@ -73,7 +73,7 @@ void run_resume(const GlobalOptions& globals, const PauseScope& queue) {
 } // namespace
 
 void add_pause(CLI::App& app, const GlobalOptions& globals) {
-    const auto queue = std::make_shared<PauseScope>();
+    const auto queue = std::make_shared<PauseTarget>();
     auto* pause = app.add_subcommand(
         "pause", "Stop all workers from starting jobs until \"rowq resume\"; running jobs finish");
     pause->footer("Example:\n  rowq pause --queue emails");
@@ -82,7 +82,7 @@ void add_pause(CLI::App& app, const GlobalOptions& globals) {
 }
 
 void add_resume(CLI::App& app, const GlobalOptions& globals) {
-    const auto queue = std::make_shared<PauseScope>();
+    const auto queue = std::make_shared<PauseTarget>();
     auto* resume = app.add_subcommand("resume", "End a pause");
     resume->footer("Example:\n  rowq resume --queue emails");
     resume->add_option("--queue", *queue, "The queue to resume. Default: every pause of the table");

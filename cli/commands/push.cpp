@@ -101,7 +101,8 @@ std::string result_line(const GlobalOptions& globals, const PushResult& result) 
 std::optional<UniqueOptions> unique_options(const PushCommand& command) {
     if (!command.unique && !command.unique_lines) {
         if (command.on_conflict.empty() && command.unique_window.empty()) return std::nullopt;
-        throw UsageError("--on-conflict and --unique-window need --unique KEY or --unique-lines");
+        throw UsageError(
+            "--on-conflict and --unique-window need --unique-key KEY or --unique-lines");
     }
     UniqueOptions options;
     if (command.on_conflict == "replace") options.on_conflict = OnConflict::replace;
@@ -143,7 +144,7 @@ Timestamp parse_due_time(const std::string& given) {
         if (const auto time = parse_timestamp(text)) return *time;
     }
     throw UsageError(fmt::format(
-        "--at: \"{}\" is not a time with a UTC offset; write 2030-01-31T09:00Z or 2030-01-31T09:00:00+01:00",
+        "--due-at: \"{}\" is not a time with a UTC offset; write 2030-01-31T09:00Z or 2030-01-31T09:00:00+01:00",
         given));
 }
 
@@ -151,8 +152,8 @@ PushOptions push_options(const PushCommand& command) {
     PushOptions options = command.workflow;
     if (!options.keep_result && (command.keeps_result || command.results.wait))
         options.keep_result = default_keep_result;
-    if (options.run_anyway && options.after.empty() && !options.after_group)
-        throw UsageError("--run-anyway needs --after or --after-group");
+    if (options.run_anyway && options.after.empty() && !options.after_job_group)
+        throw UsageError("--run-anyway needs --after or --after-job-group");
     options.trace = push_trace(command);
     options.priority = command.priority;
     if (command.kind == "") throw UsageError("--kind: the value is empty");
@@ -300,11 +301,12 @@ void add_workflow_options(CLI::App& push, PushCommand& command) {
         ->allow_extra_args(false)
         ->check(not_empty);
     push.add_option(
-            "--after-group", options.after_group,
+            "--after-job-group", options.after_job_group,
             "Run when this group is closed and all its members have succeeded")
         ->check(not_empty);
     push.add_flag("--run-anyway", options.run_anyway, "Also run if those jobs have failed");
-    push.add_option("--group", options.group, "Add the job to this job group, and keep its result")
+    push.add_option(
+            "--job-group", options.job_group, "Add the job to this job group, and keep its result")
         ->check(not_empty);
 }
 
@@ -314,7 +316,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<PushCommand>();
     auto* push = app.add_subcommand("push", "Enqueue a payload, or standard input; prints the ids");
     push->footer(
-        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images\n  rowq push 42 --unique reindex-42 --on-conflict replace --delay 10s");
+        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images\n  rowq push 42 --unique-key reindex-42 --on-conflict replace --delay 10s");
     auto* payload = push->add_option(
         "PAYLOAD", command->payload,
         "The job's payload, or a JSON object of columns if the table has no payload column; "
@@ -335,7 +337,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
                     : "");
         });
     push->add_option("--delay", command->delay, "Time until the job is due: 500ms, 30s, 5m, 2h");
-    push->add_option("--at", command->at, "When the job is due, such as 2030-01-31T09:00+01:00")
+    push->add_option("--due-at", command->at, "When the job is due, such as 2030-01-31T09:00+01:00")
         ->excludes("--delay");
     push->add_option_function<std::string>(
         "--expires",
@@ -358,7 +360,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_flag("--null-payload", command->null_payload, "Enqueue a job whose payload is NULL")
         ->excludes(payload, lines);
     auto* unique = push->add_option(
-        "--unique", command->unique,
+        "--unique-key", command->unique,
         "A key that only one unfinished job of the queue may have; prints the id and what happened");
     push->add_flag(
             "--unique-lines", command->unique_lines,
@@ -374,10 +376,11 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
         "Keep the key taken for this long, even after its job has finished");
     group_options(
         *push, "Timing and order",
-        {"--delay", "--at", "--expires", "--priority", "--partition-key"});
+        {"--delay", "--due-at", "--expires", "--priority", "--partition-key"});
     group_options(*push, "Other columns", {"--header", "--column", "--null-payload"});
     group_options(
-        *push, "Unique jobs", {"--unique", "--unique-lines", "--on-conflict", "--unique-window"});
+        *push, "Unique jobs",
+        {"--unique-key", "--unique-lines", "--on-conflict", "--unique-window"});
     add_workflow_options(*push, *command);
     push->callback([&globals, command, payload] {
         command->lines |= command->unique_lines;

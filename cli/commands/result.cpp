@@ -96,7 +96,8 @@ void add_result(CLI::App& app, const GlobalOptions& globals) {
         "rowq exits with 0 (done), 65 (dead), 75 (not ended), 4 (no result is kept), 6 (cancelled,\n"
         "expired or deleted) or 7 (dropped). Of several jobs, the first that has failed decides.\n"
         "Example:\n  rowq result 17 18 --wait --timeout 30s");
-    result->add_option("ID", *ids, "Jobs that were pushed with --result or --group")->required();
+    result->add_option("ID", *ids, "Jobs that were pushed with --result or --job-group")
+        ->required();
     options->add_to(*result, "Wait until all the jobs have ended. Implied by --timeout");
     result->callback([&globals, options, ids] {
         Broker broker(

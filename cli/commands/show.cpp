@@ -91,7 +91,7 @@ std::string node_text(const WorkflowNode& node) {
     auto text = fmt::format(
         "{} {}{}: {}", to_string(node.type), node.name,
         node.kind.empty() ? "" : " (" + node.kind + ")", node.state);
-    if (const auto& group = node.group)
+    if (const auto& group = node.job_group)
         text += fmt::format(
             ", with {} pending, {} done and {} failed", group->pending, group->done, group->failed);
     return on_one_line(text);

@@ -79,7 +79,9 @@ CommandOutput ask_worker(Words call, const Words& step_command = {}) {
     if (!step_command.empty()) setenv(step_variable, call.at(1).c_str(), 1);
     const auto branch = branch_of_this_process();
     // Only `wait -n` has a use for that, and rowq could not replay which process has ended first.
-    if (branch == getpid() && call.front().starts_with("wait-for-"))
+    const auto& verb = call.front();
+    if (branch == getpid() &&
+        (verb == "wait-for-event" || verb == "wait-for-signal" || verb == "wait-for-any"))
         call = {
             "mistake",
             "a wait cannot run alone in the background: use \"rowq job wait-for-any\" for the first of several, "
@@ -169,21 +171,23 @@ void add_job_waits(
     any->add_option("--job", call->ids, "A job whose result is kept. Repeatable")
         ->allow_extra_args(false);
 
-    auto* group = job.add_subcommand("await-group", "Wait until a job group is complete");
+    auto* group = job.add_subcommand("wait-for-job-group", "Wait until a job group is complete");
     group->footer("Exits with 65 if a member has failed or the group was cancelled.\n"
-                  "Example:\n  rowq job await-group \"parts-$ROWQ_ID\"");
+                  "Example:\n  rowq job wait-for-job-group \"parts-$ROWQ_ID\"");
     group->add_option("NAME", call->name, "The group's name")->required();
-    group->callback([call] { exit_with(ask_worker({"await-group", call->name})); });
+    group->callback([call] { exit_with(ask_worker({"wait-for-job-group", call->name})); });
 }
 
 void add_job_results(
     CLI::App& job, const std::shared_ptr<JobCall>& call, const GlobalOptions& globals) {
-    auto* await = job.add_subcommand("await", "Wait for jobs to end, and print their results");
-    await->footer("The output and the exit status are those of \"rowq result\".\n"
-                  "Example:\n  rowq job await $(rowq step child -- rowq push --result hello)");
+    auto* await =
+        job.add_subcommand("wait-for-jobs", "Wait for jobs to end, and print their results");
+    await->footer(
+        "The output and the exit status are those of \"rowq result\".\n"
+        "Example:\n  rowq job wait-for-jobs $(rowq step child -- rowq push --result hello)");
     await->add_option("ID", call->ids, "Up to 1,000 jobs whose results are kept");
-    auto* parents =
-        job.add_subcommand("parents", "Print the results of the jobs in --after and --after-group");
+    auto* parents = job.add_subcommand(
+        "parents", "Print the results of the jobs in --after and --after-job-group");
     parents->footer("Example:\n  rowq job parents --json | jq -r .value");
     for (auto* command : {await, parents}) {
         command->add_flag("--raw", call->raw, "Add no newlines between the values");

@@ -79,11 +79,11 @@ std::vector<WorkSubscription> from_command_line(
     Broker& broker, const GlobalOptions& globals, const WorkCommand& command) {
     WorkSubscription work{describe(globals, command.lock_key.value_or("")), command.options};
     auto& options = work.options;
-    if (options.order && groups_by_queue(*options.order) &&
+    if (options.order && orders_by_queue(*options.order) &&
         work.table.claim() == ClaimStrategy::advisory)
         throw UsageError(
             "--order: a lock key and order by queue exclude each other; put the queue column into the key");
-    if (options.all_queues && !groups_by_queue(options.order.value_or(work.table.order())))
+    if (options.all_queues && !orders_by_queue(options.order.value_or(work.table.order())))
         throw UsageError(
             "--all-queues needs order by queue: add --order queue or queue-relaxed, or else repeat --queue");
     // The limit of the job's own workers is unknown here, and a trial must not kill the job.

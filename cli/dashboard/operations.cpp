@@ -230,23 +230,23 @@ json get_workflow(const Admin& admin, const json& arguments) {
     return to_api(admin.workflow(id_of(arguments)).value_or(JobWorkflow()));
 }
 
-json list_groups(const Admin& admin, const json& arguments) {
-    const auto page = admin.groups(text_of(arguments, "after").value_or(""), 50);
-    return {{"groups", to_api_array(page.groups)}, {"more", page.more}};
+json list_job_groups(const Admin& admin, const json& arguments) {
+    const auto page = admin.job_groups(text_of(arguments, "after").value_or(""), 50);
+    return {{"job_groups", to_api_array(page.job_groups)}, {"more", page.more}};
 }
 
-json get_group(const Admin& admin, const json& arguments) {
-    const auto details = admin.show_group(arguments.at("name").get<std::string>());
+json get_job_group(const Admin& admin, const json& arguments) {
+    const auto details = admin.show_job_group(arguments.at("name").get<std::string>());
     if (!details) throw ApiError(404, "not_found", "there is no job group with this name");
     return to_api(*details);
 }
 
-json cancel_group(const Admin& admin, const json& arguments) {
-    return to_api(admin.cancel_group(arguments.at("name").get<std::string>()));
+json cancel_job_group(const Admin& admin, const json& arguments) {
+    return to_api(admin.cancel_job_group(arguments.at("name").get<std::string>()));
 }
 
-json remove_from_group(const Admin& admin, const json& arguments) {
-    admin.remove_from_group(arguments.at("name").get<std::string>(), id_of(arguments));
+json remove_from_job_group(const Admin& admin, const json& arguments) {
+    admin.remove_from_job_group(arguments.at("name").get<std::string>(), id_of(arguments));
     return {{"count", 1}};
 }
 
@@ -267,7 +267,7 @@ json list_errors(const Admin& admin, const json& arguments) {
     auto groups = admin.error_groups(filter_of(arguments));
     const bool more = groups.size() > max_groups;
     if (more) groups.resize(max_groups);
-    return {{"groups", to_api_array(groups)}, {"more", more}};
+    return {{"error_groups", to_api_array(groups)}, {"more", more}};
 }
 
 json get_run_stats(const Admin& admin, const json& arguments) {
@@ -391,10 +391,10 @@ json run_operation(std::string_view id, LazyAdmin& source, json arguments, Redac
         {"getHistorySettings", get_history_settings},
         {"explainJob", explain_job},
         {"getWorkflow", get_workflow},
-        {"listGroups", list_groups},
-        {"getGroup", get_group},
-        {"cancelGroup", cancel_group},
-        {"removeFromGroup", remove_from_group},
+        {"listJobGroups", list_job_groups},
+        {"getJobGroup", get_job_group},
+        {"cancelJobGroup", cancel_job_group},
+        {"removeFromJobGroup", remove_from_job_group},
         {"cancelJobWithChildren", cancel_with_children},
         {"redriveJobFromStep", redrive_from_step},
         {"listErrors", list_errors},

@@ -96,7 +96,7 @@ void hide_handler_output(json& object, std::string_view name, bool hides_keys) {
     if (name == "result" || name == "steps") hide("value");
     if (name == "progress") hide("message");
     const auto type = object.value("type", "job");
-    if (hides_keys && type != "job" && type != "group") hide("name");
+    if (hides_keys && type != "job" && type != "job_group") hide("name");
 }
 
 // True for a key that gives only a position, such as "0", "_1", "arg2" or "Item3".

@@ -116,6 +116,12 @@ CommandOutput carry_out_wait(
         workflow.sleep(first, parse_duration("rowq job sleep", arguments.at(1)));
         return {};
     }
+    if (name == "wait-for-jobs")
+        return result_output(
+            workflow.wait_for_jobs(std::vector<Id>(arguments.begin() + 1, arguments.end())),
+            result_format_named(first));
+    if (name == "wait-for-job-group")
+        return {workflow.wait_for_job_group(first).succeeded() ? job_done : job_dead};
     if (name.starts_with("wait-for-")) {
         Workflow::Timeout timeout;
         if (arguments.at(1) != "never") timeout = parse_duration("--timeout", arguments[1]);
@@ -124,12 +130,6 @@ CommandOutput carry_out_wait(
                                                     : workflow.wait_for_signal(first, timeout);
         return {value ? job_done : job_pending, value.value_or("")};
     }
-    if (name == "await")
-        return result_output(
-            workflow.await(std::vector<Id>(arguments.begin() + 1, arguments.end())),
-            result_format_named(first));
-    if (name == "await-group")
-        return {workflow.await_group(first).succeeded() ? job_done : job_dead};
     throw std::runtime_error("the command uses a newer rowq than its worker: restart the worker");
 }
 

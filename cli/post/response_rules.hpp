@@ -28,7 +28,7 @@ enum class StatusClass : std::uint8_t { delivered, try_again, rejected };
     std::string_view text, std::span<const std::string> secrets);
 
 // Converts a Retry-After value, in seconds or as an HTTP date, to a delay of 1 s to 1 h. The bounds
-// keep a server from causing a busy loop or parking a job for good. Empty if it is malformed.
+// keep a server from causing a busy loop or delaying a job for good. Empty if it is malformed.
 [[nodiscard]] std::optional<std::chrono::seconds> parse_retry_after(
     const std::string& value, std::chrono::sys_seconds now);
 

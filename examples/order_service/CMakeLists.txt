@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(order_service LANGUAGES CXX)
 
-find_package(rowq 0.10 REQUIRED COMPONENTS metrics)
+find_package(rowq 0.11 REQUIRED COMPONENTS metrics)
 find_package(SQLite3 REQUIRED)
 
 add_library(shop STATIC orders.cpp workers.cpp)

@@ -14,9 +14,9 @@ SH
 
 rowq init -q
 split --number=l/8 -d book.txt part.
-printf '%s\n' part.* | rowq push -q --lines --kind count --group book
-total=$(rowq push --kind join --after-group book --result '')
-rowq group close book
+printf '%s\n' part.* | rowq push -q --lines --kind count --job-group book
+total=$(rowq push --kind join --after-job-group book --result '')
+rowq job-group close book
 
 work() (
     export WORKER=$BASHPID # only so that count.sh can kill it

@@ -153,10 +153,11 @@ public:
     /// members, so a page ends early once its groups have 100,000.
     /// @param after The last name of the previous page. Default: the first page.
     /// @param limit 1 to 1,000.
-    [[nodiscard]] GroupPage groups(const std::string& after = {}, std::size_t limit = 100) const;
+    [[nodiscard]] JobGroupPage job_groups(
+        const std::string& after = {}, std::size_t limit = 100) const;
 
     /// Returns one job group with some of its jobs, or std::nullopt. Needs the control tables.
-    [[nodiscard]] std::optional<GroupDetails> show_group(const std::string& name) const;
+    [[nodiscard]] std::optional<JobGroupDetails> show_job_group(const std::string& name) const;
 
     /// Groups dead and retrying jobs by error_fingerprint(), the group that was seen last first.
     /// Reads up to about 10,000 jobs per state. If there are more, counts are lower bounds.
@@ -251,7 +252,7 @@ public:
     /// stays as it is. Safe to interrupt and repeat. Needs the control tables.
     /// @param wait How long to wait for the members in flight, in total.
     /// @throws Error `not_found` if there is no such group.
-    CancelCounts cancel_group(
+    CancelCounts cancel_job_group(
         const std::string& name, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
 
     /// Cancels a job as by cancel(), and then its unfinished children and theirs. A *child* is a job, or a member
@@ -265,7 +266,7 @@ public:
     /// Takes a member out of its job group, so that the group can succeed without it. Callbacks that have died
     /// because of it are revived. The job itself stays as it is.
     /// @throws Error `not_found` if the job is not a member of this group.
-    void remove_from_group(const std::string& name, const Id& member) const;
+    void remove_from_job_group(const std::string& name, const Id& member) const;
 
     /// Redrives a dead or cancelled job, and makes it forget a step or a wait and all that began after its end.
     /// Those run again. Signals that the later waits have consumed are queued again.

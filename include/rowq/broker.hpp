@@ -250,7 +250,7 @@ public:
     /// @throws Error as for a single queue. start() throws `invalid_config` without order by queue.
     template <TableDescription TableType, class F, class C = std::nullptr_t>
     Subscription subscribe(const TableType& table, AllQueues, F handler, C codec = {}) {
-        return add_all_groups(
+        return add_all_fifo_groups(
             detail::Access::description(table), detail::is_row_mode(table),
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
@@ -357,7 +357,7 @@ private:
     Subscription add(
         const detail::Description& table, std::string queue, bool row_mode,
         detail::Handler handler);
-    Subscription add_all_groups(
+    Subscription add_all_fifo_groups(
         const detail::Description& table, bool row_mode, detail::Handler handler);
     std::unique_ptr<detail::BrokerCore> core_;
 };

@@ -28,11 +28,11 @@ enum class Ordering : std::uint8_t {
 };
 
 /// True if each partition key is a FIFO group.
-[[nodiscard]] constexpr bool groups_by_key(Ordering order) noexcept {
+[[nodiscard]] constexpr bool orders_by_key(Ordering order) noexcept {
     return order >= Ordering::key && order < Ordering::queue;
 }
 /// True if each queue is a FIFO group.
-[[nodiscard]] constexpr bool groups_by_queue(Ordering order) noexcept {
+[[nodiscard]] constexpr bool orders_by_queue(Ordering order) noexcept {
     return order >= Ordering::queue;
 }
 

@@ -58,11 +58,11 @@ struct PushOptions {
     /// job whose result is not kept causes Error `not_found`. Default: none.
     std::vector<Id> after = {};
     /// Like `after`, for a job group: it must be closed, and all its members must succeed.
-    std::optional<std::string> after_group = {};
-    /// Runs the job when `after` and `after_group` have ended, even if they have failed.
+    std::optional<std::string> after_job_group = {};
+    /// Runs the job when `after` and `after_job_group` have ended, even if they have failed.
     bool run_anyway = false;
     /// Adds the job to this job group, which is created if necessary. Default: none.
-    std::optional<std::string> group = {};
+    std::optional<std::string> job_group = {};
     /// The job expires unless it starts within this time from the push, by the broker's clock. It then
     /// never runs, and ends as JobState::expired. Once it has started, its retries and waits may take
     /// any time. From 1 ms to 100 years, and longer than the delay. Default: never.

@@ -118,7 +118,7 @@ inline constexpr const char* fifo_with_key =
 
 constexpr void set_order(Description& d, Ordering order) {
     d.order = order;
-    if (!groups_by_queue(order)) return;
+    if (!orders_by_queue(order)) return;
     const std::string_view table = d.table.view();
     bool has_queues = false;
     for (std::size_t i = 0; i < d.count; ++i) has_queues |= d.columns[i].role == Role::queue;
@@ -136,7 +136,7 @@ constexpr void set_isolation(Description& d, Isolation level) {
 
 constexpr void set_lock_key(Description& d, std::string_view text) {
     const std::string_view table = d.table.view();
-    if (d.order && groups_by_queue(*d.order)) reject_table(table, "", text, fifo_with_key);
+    if (d.order && orders_by_queue(*d.order)) reject_table(table, "", text, fifo_with_key);
     if (text.empty()) reject_table(table, "", text, "a lock key cannot be empty");
     if (d.lock_key.size > 0) reject_table(table, "", text, "the lock key is given twice");
     if (!d.lock_key.fits(text))
@@ -432,11 +432,11 @@ public:
 
     /// Sets the column by which Citus distributes a table from `rowq init --with distributed`.
     ///
-    /// Workers visit the buckets in turn, so the claim order applies only within a bucket.
-    /// Publishers put all jobs of a partition key into one bucket. Needs PostgreSQL and the lease
+    /// Workers visit the shards in turn, so the claim order applies only within a shard.
+    /// Publishers put all jobs of a partition key into one shard. Needs PostgreSQL and the lease
     /// strategy; docs/reference/citus.md lists the features that Broker::start() refuses with it.
-    [[nodiscard]] constexpr Table bucket(std::string_view column) const {
-        return with(detail::Role::bucket, column, true);
+    [[nodiscard]] constexpr Table shard(std::string_view column) const {
+        return with(detail::Role::shard, column, true);
     }
 
     /// Sets the nullable column for the keys of Publisher::push_unique(): text, or `varbinary(255)`

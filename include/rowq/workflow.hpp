@@ -70,10 +70,10 @@ private:
 };
 
 /// A job group and the number of its members in each state.
-struct GroupStatus {
+struct JobGroupStatus {
     std::string name = {};    ///< unique within its job table
     bool closed = false;      ///< takes members only until it is complete
-    bool cancelled = false;   ///< closed by Admin::cancel_group(); nobody may add to it
+    bool cancelled = false;   ///< closed by Admin::cancel_job_group(); nobody may add to it
     std::int64_t pending = 0; ///< members that have not ended
     std::int64_t done = 0;    ///< members that were acked
     std::int64_t failed = 0;  ///< members that ended in any other way
@@ -92,7 +92,7 @@ struct WaitTarget {
     enum class Type : std::uint8_t {
         event,  ///< see Workflow::wait_for_event()
         signal, ///< see Workflow::wait_for_signal()
-        job,    ///< see Workflow::await()
+        job,    ///< see Workflow::wait_for_jobs()
     };
     Type type = Type::event; ///< what it is
     std::string name = {};   ///< for a job, its id as text
@@ -190,12 +190,12 @@ public:
     /// Waits until up to 1,000 jobs of this table have ended, in whatever way, and returns their
     /// results in the same order. Push them in a step with a Tx, so that each is pushed once.
     /// @throws Error `not_found` if no result is kept for one of them.
-    std::vector<JobResult> await(const std::vector<Id>& jobs) const;
+    std::vector<JobResult> wait_for_jobs(const std::vector<Id>& jobs) const;
     /// Waits until a job group is complete. @throws Error `not_found` if there is no such group.
-    GroupStatus await_group(std::string_view name) const;
+    JobGroupStatus wait_for_job_group(std::string_view name) const;
 
     /// Returns the results of the jobs in this job's PushOptions::after, in that order, and then
-    /// those of the members of its PushOptions::after_group, in the order of their pushes.
+    /// those of the members of its PushOptions::after_job_group, in the order of their pushes.
     [[nodiscard]] std::vector<JobResult> parents() const;
 
     /// True once a call has thrown Suspended. Every later step or wait throws it again.
@@ -279,25 +279,25 @@ public:
         std::string_view value = {}) const;
 
     /// Creates an empty group, unless it exists. Pushing a member does that too.
-    void open_group(std::string_view name) const;
+    void open_job_group(std::string_view name) const;
     /// Creates a group in a handler's or a step's transaction.
-    void open_group(Tx& tx, std::string_view name) const;
+    void open_job_group(Tx& tx, std::string_view name) const;
     /// Creates a group in the transaction of your own database client.
-    void open_group(ClientSession& session, std::string_view name) const;
+    void open_job_group(ClientSession& session, std::string_view name) const;
     /// Lets a group complete once its members have ended. Waits for open transactions that have
     /// pushed members. @throws Error `not_found` if there is no such group.
-    void close_group(std::string_view name) const;
+    void close_job_group(std::string_view name) const;
     /// Closes a group in a handler's or a step's transaction.
-    void close_group(Tx& tx, std::string_view name) const;
+    void close_job_group(Tx& tx, std::string_view name) const;
     /// Closes a group in the transaction of your own database client.
-    void close_group(ClientSession& session, std::string_view name) const;
+    void close_job_group(ClientSession& session, std::string_view name) const;
     /// Returns a group's counts, after waiting up to `timeout` for it to be complete.
     /// @throws Error `not_found` if there is no such group, or it has expired.
-    [[nodiscard]] GroupStatus group(
+    [[nodiscard]] JobGroupStatus job_group(
         std::string_view name, std::chrono::milliseconds timeout = {},
         std::stop_token stop = {}) const;
     /// Returns the results of all members, in the order of their pushes. Throws like group().
-    [[nodiscard]] std::vector<JobResult> group_results(std::string_view name) const;
+    [[nodiscard]] std::vector<JobResult> job_group_results(std::string_view name) const;
 
     /// How long an event stays at least, unless its sender chooses a time.
     static constexpr std::chrono::hours default_keep_event{7 * 24};

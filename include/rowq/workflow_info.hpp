@@ -17,33 +17,33 @@ namespace rowq {
 struct WorkflowNode {
     /// What a node stands for.
     enum class Type : std::uint8_t {
-        job,    ///< a job of the same table
-        group,  ///< a job group
-        event,  ///< see Workflow::wait_for_event()
-        sleep,  ///< see Workflow::sleep()
-        signal, ///< see Workflow::wait_for_signal()
+        job,       ///< a job of the same table
+        job_group, ///< a job group
+        event,     ///< see Workflow::wait_for_event()
+        sleep,     ///< see Workflow::sleep()
+        signal,    ///< see Workflow::wait_for_signal()
     };
     Type type = Type::job; ///< tells what `name` and `state` mean
     std::string name = {}; ///< a job's id as text, or the name of anything else
     /// For a job, the name of its JobState or, once it has ended, ResultState. For a group, its
-    /// group_state(). "pending", "sent" or "timed_out" for an event or a signal, and "pending" or "done" for a
+    /// job_group_state(). "pending", "sent" or "timed_out" for an event or a signal, and "pending" or "done" for a
     /// sleep. "missing" if nothing is stored about a job or group.
     std::string state = {};
-    std::string kind = {};                 ///< of a job that has one
-    std::optional<GroupStatus> group = {}; ///< the counts of a group
+    std::string kind = {};                        ///< of a job that has one
+    std::optional<JobGroupStatus> job_group = {}; ///< the counts of a group
 };
 
-/// Returns the enumerator's name, such as "event".
+/// Returns the type in words, such as "event" or "job group".
 [[nodiscard]] ROWQ_API std::string_view to_string(WorkflowNode::Type type) noexcept;
 
 /// Returns "open", "closed", "cancelled" or, for any other complete group, "done" or "failed".
-[[nodiscard]] ROWQ_API std::string_view group_state(const GroupStatus& group) noexcept;
+[[nodiscard]] ROWQ_API std::string_view job_group_state(const JobGroupStatus& group) noexcept;
 
 /// The jobs, groups and events that are nearest to a job or group.
 struct WorkflowGraph {
     /// Why one node waits, or has waited, for another.
     enum class Relation : std::uint8_t {
-        after,  ///< see PushOptions::after and PushOptions::after_group
+        after,  ///< see PushOptions::after and PushOptions::after_job_group
         await,  ///< its handler has asked for a child, a group or an event
         member, ///< it is a group, and the other is a member
     };
@@ -87,9 +87,9 @@ struct StepInfo {
 
 /// What the control tables hold about one job.
 struct JobWorkflow {
-    std::optional<JobResult> result = {};  ///< empty if it is not kept
-    bool result_truncated = false;         ///< the result's value is only the beginning
-    std::optional<GroupStatus> group = {}; ///< the group of which it is a member
+    std::optional<JobResult> result = {};         ///< empty if it is not kept
+    bool result_truncated = false;                ///< the result's value is only the beginning
+    std::optional<JobGroupStatus> job_group = {}; ///< the group of which it is a member
     /// What it waits for, or was waiting for when it died. Those that have ended come last.
     std::vector<JobWait> waits = {};
     std::vector<StepInfo> steps = {}; ///< about the latest 200, oldest first
@@ -98,19 +98,19 @@ struct JobWorkflow {
 };
 
 /// One page of job groups.
-struct GroupPage {
-    std::vector<GroupStatus> groups = {}; ///< in name order
-    bool more = false;                    ///< other groups follow
+struct JobGroupPage {
+    std::vector<JobGroupStatus> job_groups = {}; ///< in name order
+    bool more = false;                           ///< other groups follow
 };
 
 /// One job group.
-struct GroupDetails {
-    GroupStatus group = {}; ///< its state and counts
+struct JobGroupDetails {
+    JobGroupStatus job_group = {}; ///< its state and counts
     WorkflowGraph graph =
         {}; ///< its callbacks and some members, preferably those that are not done
 };
 
-/// What Admin::cancel_group() or Admin::cancel_with_children() did.
+/// What Admin::cancel_job_group() or Admin::cancel_with_children() did.
 struct CancelCounts {
     std::int64_t cancelled = 0; ///< the jobs that it has ended
     std::int64_t requested = 0; ///< those that are still in flight; see CancelResult::requested

@@ -20,9 +20,9 @@ def count_words(file: Path) -> int:
 
 # chord(header, body).on_error(errback)
 def count_all(files: list[Path]) -> None:
-    with app.group(f"count-{uuid4()}") as group:
-        app.push_many(count_words.using(group=group).prepare(file) for file in files)
-        report.using(after_group=group, run_anyway=True).push()
+    with app.job_group(f"count-{uuid4()}") as group:
+        app.push_many(count_words.using(job_group=group).prepare(file) for file in files)
+        report.using(after_job_group=group, run_anyway=True).push()
 
 
 @app.task

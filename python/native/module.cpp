@@ -125,7 +125,7 @@ nb::object to_python(const JobResult& one) {
         one.id, to_string(one.state), to_bytes(one.value), to_str(one.error),
         to_number(one.ended_at));
 }
-nb::object to_python(const GroupStatus& one) {
+nb::object to_python(const JobGroupStatus& one) {
     return nb::make_tuple(one.closed, one.cancelled, one.pending, one.done, one.failed);
 }
 nb::object to_python(const PushResult& one) {
@@ -190,8 +190,9 @@ Push read_push(const nb::list& jobs) {
             "priority", options.priority);
         read("delay", options.delay)("due_at", options.due_at)(
             "partition_key", options.partition_key);
-        read("keep_result", options.keep_result)("group", options.group)("after", options.after);
-        read("after_group", options.after_group)("run_anyway", options.run_anyway)(
+        read("keep_result", options.keep_result)("job_group", options.job_group)(
+            "after", options.after);
+        read("after_job_group", options.after_job_group)("run_anyway", options.run_anyway)(
             "expires", options.expires);
         if (const auto headers = read.find<std::string>("headers")) options.headers = *headers;
         const auto key = read.find<std::string>("unique_key");
@@ -602,18 +603,18 @@ void define_engine(nb::module_& module) {
         .def("send_signal", [](Engine& self, const Id& job, Text name, Text value, nb::handle session) {
             PythonSession::through(session, [&](auto&... in) { self.workflows()->send_signal(in..., job, name, value); });
         }, nb::arg(), nb::arg(), nb::arg(), nb::arg().none())
-        .def("open_group", [](Engine& self, Text name, nb::handle session) {
-            PythonSession::through(session, [&](auto&... in) { self.workflows()->open_group(in..., name); });
+        .def("open_job_group", [](Engine& self, Text name, nb::handle session) {
+            PythonSession::through(session, [&](auto&... in) { self.workflows()->open_job_group(in..., name); });
         }, nb::arg(), nb::arg().none())
-        .def("close_group", [](Engine& self, Text name, nb::handle session) {
-            PythonSession::through(session, [&](auto&... in) { self.workflows()->close_group(in..., name); });
+        .def("close_job_group", [](Engine& self, Text name, nb::handle session) {
+            PythonSession::through(session, [&](auto&... in) { self.workflows()->close_job_group(in..., name); });
         }, nb::arg(), nb::arg().none())
-        .def("cancel_group", [](Engine& self, Text name) { self.admin()->cancel_group(name); }, Waits())
-        .def("group", [](Engine& self, Text name) {
-            return to_python(waiting([&] { return self.workflows()->group(name); }));
+        .def("cancel_job_group", [](Engine& self, Text name) { self.admin()->cancel_job_group(name); }, Waits())
+        .def("job_group", [](Engine& self, Text name) {
+            return to_python(waiting([&] { return self.workflows()->job_group(name); }));
         })
-        .def("group_results", [](Engine& self, Text name) {
-            return to_python(waiting([&] { return self.workflows()->group_results(name); }));
+        .def("job_group_results", [](Engine& self, Text name) {
+            return to_python(waiting([&] { return self.workflows()->job_group_results(name); }));
         })
         .def("advance", [](Engine& self, std::int64_t by) {
             test_broker_of(self).advance(Microseconds(by));
@@ -814,10 +815,10 @@ void define_call(nb::module_& module) {
         })
         .def("wait_for_any", &wait_for_any)
         .def("await_jobs", [](Call& self, const std::vector<Id>& ids) {
-            return to_python(waiting([&] { return self.workflow().await(ids); }));
+            return to_python(waiting([&] { return self.workflow().wait_for_jobs(ids); }));
         })
-        .def("await_group", [](Call& self, Text name) {
-            return to_python(waiting([&] { return self.workflow().await_group(name); }));
+        .def("wait_for_job_group", [](Call& self, Text name) {
+            return to_python(waiting([&] { return self.workflow().wait_for_job_group(name); }));
         })
         .def("parents", [](Call& self) {
             return to_python(waiting([&] { return self.workflow().parents(); }));

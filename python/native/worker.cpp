@@ -407,7 +407,7 @@ void Worker::abandon(bool python_can_run) {
 void Worker::hand_over_notices() try {
     auto jobs = notices_->close();
     for (auto& job : jobs) {
-        if (groups_by_key(engine_->table().order())) job.options.partition_key = hook_kind;
+        if (orders_by_key(engine_->table().order())) job.options.partition_key = hook_kind;
     }
     engine_->push({std::move(jobs), {}, {}});
 } catch (const Error& error) {

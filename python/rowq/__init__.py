@@ -33,7 +33,7 @@ from ._errors import (
 from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
 from ._hooks import JobEvent
 from ._job_list import JobFilter, Jobs
-from ._jobs import Group, GroupStatus, Job, JobInfo, JobResult
+from ._jobs import Job, JobGroup, JobGroupStatus, JobInfo, JobResult
 from ._pushes import NewJob, Push, PushOptions
 from ._steps import Steps
 from ._tasks import Task
@@ -52,8 +52,6 @@ __all__ = [
     "Delivery",
     "EncodeError",
     "Error",
-    "Group",
-    "GroupStatus",
     "History",
     "HistorySettings",
     "Interrupted",
@@ -61,6 +59,8 @@ __all__ = [
     "JobEvent",
     "JobFailedError",
     "JobFilter",
+    "JobGroup",
+    "JobGroupStatus",
     "JobInfo",
     "JobResult",
     "Jobs",

@@ -28,7 +28,7 @@ from ._errors import ConfigError
 from ._history import History
 from ._hooks import DeclaredHook, Hook
 from ._job_list import Jobs
-from ._jobs import Group, Job, id_of
+from ._jobs import Job, JobGroup, id_of
 from ._option_types import ConnectionOptions, KindOptions, QueueOptions
 from ._options import declared, reject_unknown
 from ._pushes import NewJob, Publisher, PushMiddleware, fields_of, prepared
@@ -285,12 +285,12 @@ class App:
         """The past runs of all jobs, with their times and logs."""
         return History(self._client)
 
-    def group(self, name: str, *, connection: object = None) -> Group:
+    def job_group(self, name: str, *, connection: object = None) -> JobGroup:
         """Returns a handle for a job group. A name is used once, so put the subject into it.
 
         With `connection`, it is opened and closed in that connection's transaction.
         """
-        return Group(self._client, checked_name(name), connection)
+        return JobGroup(self._client, checked_name(name), connection)
 
     def send_event(self, name: str, value: object = None, *, connection: object = None) -> bool:
         """Stores an event, and wakes its waiters. Returns False if it had been sent before.

@@ -14,7 +14,16 @@ from . import _native
 from ._branches import Branches, in_step
 from ._errors import ConfigError, JobFailedError, WaitTimeoutError, interruption_for
 from ._interrupts import cause_for_task, raise_if_due
-from ._jobs import Group, GroupStatus, Job, JobResult, id_of, name_of, read_results, typed_result
+from ._jobs import (
+    Job,
+    JobGroup,
+    JobGroupStatus,
+    JobResult,
+    id_of,
+    name_of,
+    read_results,
+    typed_result,
+)
 from ._pushes import NewJob, Push, connection_of, prepared
 from ._replay import describe_arguments
 from ._steps import Exceptions, Steps
@@ -159,7 +168,7 @@ class Delivery:
         self._job.log(text.encode(errors="replace").decode())
 
     def parents(self) -> list[JobResult[Any]]:
-        """Returns the results of the jobs in `after`, and then of the members of `after_group`."""
+        """Returns the results of the jobs in `after`, and then of the members of `after_job_group`."""
         return read_results(_native.Call(self._job, 0, False, False, None).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
@@ -262,7 +271,7 @@ class Delivery:
         sent = result.value if result else decode(value)
         return Winner(("event", "signal", "job")[type], target, sent, result)
 
-    def wait_for(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
+    def wait_for_jobs(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results.
 
         C++ and the CLI call this `await`, which Python reserves.
@@ -274,10 +283,10 @@ class Delivery:
             results = read_results(call.await_jobs(ids))
         return list(map(typed_result, jobs, results))
 
-    def wait_for_group(self, group: Group | str) -> GroupStatus:
+    def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:
         """Waits until a job group is complete."""
         with self._call() as call:
-            return GroupStatus(*call.await_group(name_of(group)))
+            return JobGroupStatus(*call.wait_for_job_group(name_of(group)))
 
     aparents = awaitable(parents)
     apush = _awaitable_call(push)
@@ -285,8 +294,8 @@ class Delivery:
     await_for_event = _awaitable_call(wait_for_event)
     await_for_signal = _awaitable_call(wait_for_signal)
     await_for_any = _awaitable_call(wait_for_any)
-    await_for = _awaitable_call(wait_for)
-    await_for_group = _awaitable_call(wait_for_group)
+    await_for_jobs = _awaitable_call(wait_for_jobs)
+    await_for_job_group = _awaitable_call(wait_for_job_group)
 
     def _check_children(self, call: _native.Call, ids: list[Id]) -> None:
         if self._unrecorded_pushes.intersection(ids):
@@ -307,7 +316,7 @@ class Delivery:
 
 
 def _reports_failure(answer: object) -> bool:
-    if isinstance(answer, GroupStatus):
+    if isinstance(answer, JobGroupStatus):
         return not answer.succeeded
     results = answer if isinstance(answer, list) else [getattr(answer, "job", None)]
     return any(isinstance(one, JobResult) and one.state != "done" for one in results)

@@ -98,7 +98,7 @@ class Job(Generic[R]):
         """Waits for the job, by default for ever, and returns what its task has returned.
 
         Raises `JobFailedError`, `WaitTimeoutError`, or `NotFoundError` without `keep_result`.
-        A task should call `Delivery.wait_for` instead, which frees its worker.
+        A task should call `Delivery.wait_for_jobs` instead, which frees its worker.
         """
         waits, status = pauses(timeout, f"job {self.id}"), self.status()
         while status.state == "pending":
@@ -194,7 +194,7 @@ def id_of(job: Job[Any] | Id) -> Id:
 
 
 @dataclass(frozen=True)
-class GroupStatus:
+class JobGroupStatus:
     """Whether a job group takes members, and how many it has in each state."""
 
     closed: bool
@@ -215,8 +215,8 @@ class GroupStatus:
 
 
 @dataclass
-class Group:
-    """A job group, which jobs join with the option `group`. Thread safe.
+class JobGroup:
+    """A job group, which jobs join with the option `job_group`. Thread safe.
 
     `with` and `async with` open it, and close it unless the block raises. All methods but `open`
     raise `NotFoundError` if it does not exist.
@@ -237,11 +237,11 @@ class Group:
 
     def cancel(self) -> None:
         """Closes the group and cancels its unfinished members."""
-        self._client.engine().cancel_group(self.name)
+        self._client.engine().cancel_job_group(self.name)
 
-    def status(self) -> GroupStatus:
+    def status(self) -> JobGroupStatus:
         """Counts the members."""
-        return GroupStatus(*self._client.engine().group(self.name))
+        return JobGroupStatus(*self._client.engine().job_group(self.name))
 
     def results(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
         """Waits until the group is complete, and returns its members' results in their order.
@@ -251,14 +251,16 @@ class Group:
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not self.status().complete:
             interruptibly(time.sleep, next(waits))
-        return read_results(self._client.engine().group_results(self.name))
+        return read_results(self._client.engine().job_group_results(self.name))
 
     async def aresults(self, timeout: Duration | None = None) -> list[JobResult[Any]]:
         """Like `results`, for coroutines."""
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not (await self.astatus()).complete:
             await asyncio.sleep(next(waits))
-        return read_results(await in_thread(lambda: self._client.engine().group_results(self.name)))
+        return read_results(
+            await in_thread(lambda: self._client.engine().job_group_results(self.name))
+        )
 
     async def aopen(self) -> None:
         """Like `open`, for coroutines."""
@@ -292,11 +294,11 @@ class Group:
             await self.aclose()
 
     def _open(self, engine: Engine, session: Session | None) -> None:
-        engine.open_group(self.name, session)
+        engine.open_job_group(self.name, session)
 
     def _close(self, engine: Engine, session: Session | None) -> None:
-        engine.close_group(self.name, session)
+        engine.close_job_group(self.name, session)
 
 
-def name_of(group: Group | str) -> str:
-    return group.name if isinstance(group, Group) else checked_name(group)
+def name_of(group: JobGroup | str) -> str:
+    return group.name if isinstance(group, JobGroup) else checked_name(group)

@@ -9,7 +9,7 @@ from typing import Any, Generic, Literal, Self, TypeAlias, TypedDict, TypeVar, U
 
 from ._connector import Client, Write
 from ._errors import ConfigError
-from ._jobs import Group, Job, ids_of, name_of
+from ._jobs import Job, JobGroup, ids_of, name_of
 from ._signature import TaskSignature
 from ._values import Duration, Id, encode, from_datetime, microseconds
 
@@ -31,9 +31,9 @@ class PushOptions(TypedDict, total=False):
     - `unique_window`: keeps the key taken for this long, even if the job ends sooner.
     - `keep_result`: how long to keep the result; True is one day. Default: not at all.
     - `after`: jobs with `keep_result` that must succeed first. If one dies, so does this job.
-    - `after_group`: likewise, a job group.
+    - `after_job_group`: likewise, a job group.
     - `run_anyway`: runs the job even if those have failed.
-    - `group`: the job group that it joins.
+    - `job_group`: the job group that it joins.
     - `connection`: a database client's connection, in whose transaction the job is inserted.
     """
 
@@ -49,9 +49,9 @@ class PushOptions(TypedDict, total=False):
     unique_window: Duration | None
     keep_result: bool | Duration | None
     after: Iterable[Job[Any] | Id] | None
-    after_group: Group | str | None
+    after_job_group: JobGroup | str | None
     run_anyway: bool
-    group: Group | str | None
+    job_group: JobGroup | str | None
     connection: object
 
 
@@ -80,7 +80,7 @@ def _to_native(name: str, value: Any) -> object:
             return str(value)
         case "after":
             return ids_of(value)
-        case "group" | "after_group":
+        case "job_group" | "after_job_group":
             return name_of(value)
         case "on_conflict" if value not in ("keep", "replace", "follow"):
             raise ConfigError(f'on_conflict must be "keep", "replace" or "follow", not {value!r}')
@@ -129,9 +129,11 @@ def connection_of(jobs: list[NewJob[Any]], given: object) -> object:
     if any(one is not None and one is not chosen for one in named):
         raise ConfigError("jobs that are pushed together must use one connection")
     for job in jobs:  # one connection would wait for the other's lock on the group
-        group = job.options.get("group")
-        if isinstance(group, Group) and group._is_entered and group._connection is not chosen:
-            raise ConfigError("within `with`, pass the same connection to app.group() and its jobs")
+        group = job.options.get("job_group")
+        if isinstance(group, JobGroup) and group._is_entered and group._connection is not chosen:
+            raise ConfigError(
+                "within `with`, pass the same connection to app.job_group() and its jobs"
+            )
     return chosen
 
 

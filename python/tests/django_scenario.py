@@ -69,8 +69,8 @@ def beside_a_worker_with_one_thread():
             result = sign_up("ada")
             result.refresh()
             assert get_app().send_event("signed up")
-            with get_app().group("g") as group:
-                select.using(group=group).push("SELECT 1")
+            with get_app().job_group("g") as group:
+                select.using(job_group=group).push("SELECT 1")
             transaction.set_rollback(rolls_back)
         for missing in ["", "x" * 999, "9" * 30] + [result.id] * rolls_back:
             with pytest.raises(TaskResultDoesNotExist):

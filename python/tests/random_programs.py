@@ -124,7 +124,7 @@ class Run:
 
     async def child(self, name, success, compensation):
         jobs = await self.job.apush(name, [dies_once.prepare(f"{self.seed}-{name}")])
-        [result] = await self.job.await_for(jobs)
+        [result] = await self.job.await_for_jobs(jobs)
         await self.step(f"{name}-{result.id}-{result.state}")
         await self.block(success if result.state == "done" else compensation)
 

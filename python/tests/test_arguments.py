@@ -142,7 +142,7 @@ def test_types_reach_through_decorators_steps_and_children(app):
         job = rowq.current_job()
         id = job.step("id", new_id)
         children = job.push("child", [child.prepare(id, Decimal("0.5"), first=date.min)])
-        return repr([id.version, job.wait_for(children)[0].get()])
+        return repr([id.version, job.wait_for_jobs(children)[0].get()])
 
     job = parent.push()
     drain(app)

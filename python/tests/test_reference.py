@@ -8,7 +8,9 @@ import rowq
 from rowq.testing import TestQueue
 
 PAGE = Path(__file__).parents[2] / "docs/reference/python.md"
-FIRST = "App Task PushOptions NewJob Job JobResult JobInfo Group GroupStatus current_job Delivery"
+FIRST = (
+    "App Task PushOptions NewJob Job JobResult JobInfo JobGroup JobGroupStatus current_job Delivery"
+)
 
 
 def call(name, function):

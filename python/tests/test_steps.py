@@ -114,7 +114,7 @@ def test_the_fate_of_a_child_is_replayed(app, run, trace):
     @run
     def flow():
         job = rowq.current_job()
-        [result] = job.wait_for(job.push("child", [child.prepare()]))
+        [result] = job.wait_for_jobs(job.push("child", [child.prepare()]))
         job.step(result.state, trace.do, result.state)
         job.wait_for_event("go")
 
@@ -246,7 +246,7 @@ def test_a_compensation_in_the_same_pool_is_one(run, trace):
 
 def test_a_child_from_outside_a_step_is_refused(app, run):
     child = app.task(lambda: None, kind="child", keep_result=True)
-    dies(run(lambda: rowq.current_job().wait_for([child.push()])), "outside a step")
+    dies(run(lambda: rowq.current_job().wait_for_jobs([child.push()])), "outside a step")
 
 
 def test_a_compensation_in_new_branches_is_one(run, trace):

@@ -266,9 +266,11 @@ def test_groups_and_dependencies(app):
     total = app.task(
         lambda: sum(one.get() for one in rowq.current_job().parents()), keep_result=True
     )
-    with app.group("squares") as group:
-        app.push_many(square.using(group=group, unique_key=str(n)).prepare(n) for n in (1, 2, 2, 3))
-    last = total.using(after=[total.using(after_group=group).push()]).push()
+    with app.job_group("squares") as group:
+        app.push_many(
+            square.using(job_group=group, unique_key=str(n)).prepare(n) for n in (1, 2, 2, 3)
+        )
+    last = total.using(after=[total.using(after_job_group=group).push()]).push()
     with pytest.raises(rowq.WaitTimeoutError):
         last.result(0.01)
     with rowq.Worker(app):
@@ -278,7 +280,7 @@ def test_groups_and_dependencies(app):
 
 def test_a_member_survives_a_result_that_nobody_asked_for(app):
     task = app.task(lambda: {1, 2}, kind="returns a set")
-    member, asked = (task.using(group="g", keep_result=keep).push() for keep in (False, True))
+    member, asked = (task.using(job_group="g", keep_result=keep).push() for keep in (False, True))
     with rowq.Worker(app):
         for job, words in ((member, "is done: its result was not kept"), (asked, "is dead")):
             with pytest.raises(rowq.JobFailedError, match=words):
@@ -310,7 +312,7 @@ def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
         children = job.push("children", [child.prepare(n) for n in (1, 2)])
         with contextlib.suppress(BaseException):
             job.sleep("a month", timedelta(days=30))
-        doubled = [one.get() for one in job.wait_for(children)]
+        doubled = [one.get() for one in job.wait_for_jobs(children)]
         if job.attempt == 1:
             raise rowq.RetryAfter(5)
         with pytest.raises(rowq.ConfigError):

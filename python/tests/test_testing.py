@@ -82,10 +82,10 @@ def test_a_rollback_takes_back_all_effects(app, engine, rowq_queue):
     replacing.push("old")
     with engine.connect() as connection:
         replacing.using(connection=connection).push("new")
-        job = daily.using(connection=connection, group="g").push("first")
+        job = daily.using(connection=connection, job_group="g").push("first")
         app.send_event("e", connection=connection)
         queue.assert_pushed(note, "new")
-    for read in (job.status, app.group("g").status):
+    for read in (job.status, app.job_group("g").status):
         with pytest.raises(rowq.NotFoundError):
             read()
     assert app.send_event("e")

@@ -105,8 +105,8 @@ async def push_all_sorts(app, connection, driver):
         job = app.external("task").using(**options).prepare(text=TEXT)
         return (await ready(send([job] * count, connection=connection)))[0]
 
-    parent = await push(3, keep_result=True, group="g")
-    await push(after=[parent], after_group="g")
+    parent = await push(3, keep_result=True, job_group="g")
+    await push(after=[parent], after_job_group="g")
     due_at = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
     plain = await push(due_at=due_at, priority=-3, partition_key=7, headers={"to": TEXT})
     outcomes = [
@@ -123,7 +123,7 @@ async def push_all_sorts(app, connection, driver):
     assert outcomes == ["inserted", "duplicate", "replaced", "duplicate", "inserted", "duplicate"]
     with pytest.raises(rowq.NotFoundError):
         await push(after=[10**9])
-    prefix, group = "a" * (send == app.apush_many), app.group("g", connection=connection)
+    prefix, group = "a" * (send == app.apush_many), app.job_group("g", connection=connection)
     for method in ("open", "close"):
         await ready(getattr(group, prefix + method)())
     for is_first in (True, False):
@@ -166,7 +166,7 @@ def test_autocommit(app, url, driver):
         async with connected(url, driver, autocommit=True) as connection:
             await push_all_sorts(app, connection, driver)
             assert count() == 7
-            assert app.group("g").status().closed
+            assert app.job_group("g").status().closed
 
     asyncio.run(main())
 

@@ -23,7 +23,7 @@ async def usage(job: rowq.Delivery) -> None:
     assert_type(await (await fetch.apush("x")).aresult(), list[str])
     assert_type(app.push_many([fetch.prepare("x")]), list[rowq.Job[list[str]]])
     assert_type(job.step("sum", add, 1), int)
-    assert_type((await job.await_for(await job.apush("x", [add.prepare(1)])))[0].get(), int)
+    assert_type((await job.await_for_jobs(await job.apush("x", [add.prepare(1)])))[0].get(), int)
     assert_type(await add.push(1).acancel(), bool)
     add.push("1")  # type: ignore[arg-type]
     add.using(countdown=3)  # type: ignore[call-arg]

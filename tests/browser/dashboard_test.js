@@ -298,11 +298,11 @@ const scenarios = {
         rowq(['init', ...db]);
         push('split', '--result');
         for (const kind of ['convert', 'review', 'encode', 'scan']) {
-            push(kind, '--after', '1', '--group', 'import');
+            push(kind, '--after', '1', '--job-group', 'import');
         }
-        push('publish', '--after-group', 'import', '--after', '1');
-        rowq(['group', 'close', 'import', ...db]);
-        rowq(['group', 'open', markup, ...db]);
+        push('publish', '--after-job-group', 'import', '--after', '1');
+        rowq(['job-group', 'close', 'import', ...db]);
+        rowq(['job-group', 'open', markup, ...db]);
         writeFile('flow.sh', `set -e
             "$ROWQ" step fetch -- echo '{"owner": "ada@example.org"}'
             case $ROWQ_KIND in
@@ -310,7 +310,7 @@ const scenarios = {
                     "$ROWQ" job wait-for-event approved:ada@example.org --timeout 3d ;;
                 encode) "$ROWQ" job progress 40% 'video of ada@example.org'; sleep 600 ;;
                 scan) exit 65 ;;
-                parent) "$ROWQ" job await 7 ;;
+                parent) "$ROWQ" job wait-for-jobs 7 ;;
             esac`);
         startRowq(['work', ...db, '--workers', '2', '--grace', '0s', '--exec', 'sh flow.sh']);
         const node = (name) => page.locator('a.node', { hasText: name });
@@ -337,7 +337,7 @@ const scenarios = {
             await audit(page, `workflow-${name}`);
         });
         await see('"ada@example.org"');
-        await openSection('Groups');
+        await openSection('Job groups');
         await see('2 of 4 ended');
         await see(markup);
         await audit(page, 'workflow-groups');
@@ -348,7 +348,7 @@ const scenarios = {
         await node(/job 6\s*dead/).waitFor();
         await audit(page, 'workflow-group');
         await node('job 6').click();
-        await see('its parent, group import, is cancelled');
+        await see('its parent, job group import, is cancelled');
 
         const dashboard = await startDashboard(db);
         await page.goto(`${dashboard}job?id=5`);

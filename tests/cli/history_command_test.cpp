@@ -44,7 +44,7 @@ ROWQ_CASES(CommandLogs, cases_where([](const Case& c) {
 
 TEST_P(HistoryCli, finds_a_finished_job_and_pushes_it_again) {
     expect_text("rowq history", "the history is empty");
-    expect_text("rowq push --kind mail --unique k ada && rowq push-again 1", "run twice", 1);
+    expect_text("rowq push --kind mail --unique-key k ada && rowq push-again 1", "run twice", 1);
     expect_text(work("--drain --exec 'echo \"sent to $(cat)\"'"), "sent to ada");
     expect_text("rowq push bob && " + work("--drain --exec 'exit 65'"), "1 dead");
     EXPECT_EQ(found("--since yesterday --queue default --host $(uname -n)"), "2:dead 1:succeeded ");

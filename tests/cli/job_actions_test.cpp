@@ -104,10 +104,10 @@ TEST_P(JobActions, kinds_are_shown_and_select_jobs) {
 
 TEST_P(JobActions, push_takes_a_time_with_an_offset) {
     expect(
-        "rowq push -q x --at 2099-01-31T09:00+01:00; rowq push -q x --at '2099-01-31 03:00:00 -05'",
+        "rowq push -q x --due-at 2099-01-31T09:00+01:00; rowq push -q x --due-at '2099-01-31 03:00:00 -05'",
         0, "");
     expect("rowq ls --state scheduled --json | grep -c '2099-01-31 08:00:00.000000Z'", 0, "2\n");
-    expect("rowq push x --at 2099-01-31T09:00:00", 2, "", "UTC offset");
+    expect("rowq push x --due-at 2099-01-31T09:00:00", 2, "", "UTC offset");
 }
 
 class JobActionsEverywhere : public JobActions {};
@@ -115,7 +115,7 @@ ROWQ_EVERY_CASE(JobActionsEverywhere);
 
 TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
     expect(
-        "rowq push -q --queue typo --unique k a; rowq push -q --unique k b; rowq push -q --queue typo --delay 1h c",
+        "rowq push -q --queue typo --unique-key k a; rowq push -q --unique-key k b; rowq push -q --queue typo --delay 1h c",
         0, "");
     expect("rowq move --queue typo --to default", 0, "2 moved\n");
     expect("rowq move 1 --to default", 1, "0 moved\n", "in that queue already");

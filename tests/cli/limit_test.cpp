@@ -49,7 +49,7 @@ TEST_P(LimitCommand, a_worker_declares_the_limits_of_its_file_and_reports_them) 
     EXPECT_TRUE(eventually([&] {
         return http_round_trip(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
                    .body.find(
-                       R"(rowq_limit_reached{table="rowq_jobs",queue="default",scope="queue"} 1)") !=
+                       R"(rowq_limit_reached{table="rowq_jobs",queue="default",per="queue"} 1)") !=
                std::string::npos;
     }));
     ASSERT_EQ(run("rowq limit --rate off").status, 0);

@@ -119,7 +119,7 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(get("/job?id=1").at("errors").at(0).at("message"), "exit status 1: full");
     EXPECT_EQ(get("/job?id=a%2F..", 404).at("code"), "not_found");
     EXPECT_FALSE(get("/job/explanation?id=4").at("reasons").empty());
-    EXPECT_EQ(get("/errors").at("groups").at(0).at("dead"), 3);
+    EXPECT_EQ(get("/errors").at("error_groups").at(0).at("dead"), 3);
     const auto runs = get("/run-stats").at("run_stats").at(0);
     EXPECT_EQ(runs.at("runs"), 3);
     EXPECT_EQ(runs.at("failed"), 3);
@@ -159,28 +159,30 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/schedule/resume", R"({"name": "s"})").at("changed"), true);
     EXPECT_EQ(get("/schedules").at("schedules").at(0).at("cron"), "@yearly");
 
-    shell("rowq push --queue flow --group g m >id && rowq push --after-group g c");
+    shell("rowq push --queue flow --job-group g m >id && rowq push --after-job-group g c");
     shell(work("--queue flow --drain --exec 'rowq step s -- echo 42'"));
     const auto workflow = get("/job/workflow?id=" + lines("id").at(0));
     EXPECT_EQ(workflow.at("result").at("value"), "42\n");
     EXPECT_EQ(workflow.at("steps").size(), 1U);
     EXPECT_EQ(Json::parse(run("rowq show --json $(cat id)").out).at("state"), "done");
-    EXPECT_EQ(get("/groups").at("groups").at(0), Json::parse(run("rowq group ls --json").out));
-    const auto callback = get("/group?name=g").at("graph").at("nodes").at(2).value("name", "");
+    EXPECT_EQ(
+        get("/job-groups").at("job_groups").at(0),
+        Json::parse(run("rowq job-group ls --json").out));
+    const auto callback = get("/job-group?name=g").at("graph").at("nodes").at(2).value("name", "");
     EXPECT_EQ(get("/job?id=" + callback).at("state"), "waiting");
     EXPECT_EQ(get("/job/workflow?id=" + callback).at("waits").size(), 1U);
-    EXPECT_EQ(run("rowq group results g").out, "42\n");
-    EXPECT_EQ(run("rowq group wait g --timeout 0s").status, 75);
-    EXPECT_EQ(post("/group/cancel", R"({"name": "x"})", 404).at("code"), "not_found");
-    EXPECT_EQ(post("/group/cancel", R"({"name": "g"})").at("cancelled"), 0);
-    EXPECT_EQ(run("rowq group wait g").status, 65);
-    shell("rowq group open empty && rowq group close empty && rowq group wait empty");
+    EXPECT_EQ(run("rowq job-group results g").out, "42\n");
+    EXPECT_EQ(run("rowq job-group wait g --timeout 0s").status, 75);
+    EXPECT_EQ(post("/job-group/cancel", R"({"name": "x"})", 404).at("code"), "not_found");
+    EXPECT_EQ(post("/job-group/cancel", R"({"name": "g"})").at("cancelled"), 0);
+    EXPECT_EQ(run("rowq job-group wait g").status, 65);
+    shell("rowq job-group open empty && rowq job-group close empty && rowq job-group wait empty");
 
-    shell("rowq push --queue flow --group h m >id");
+    shell("rowq push --queue flow --job-group h m >id");
     shell(work("--queue flow --drain --exec 'rowq step a false; rowq step a true; exit 65'"));
     const auto job = R"({"id": ")" + lines("id").at(0) + '"';
     EXPECT_EQ(get("/job/workflow?id=" + lines("id").at(0)).at("steps").at(0).at("handled"), true);
-    EXPECT_EQ(post("/group/remove", job + R"(, "name": "h"})").at("count"), 1);
+    EXPECT_EQ(post("/job-group/remove", job + R"(, "name": "h"})").at("count"), 1);
     EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a#2"})").at("count"), 1);
     EXPECT_EQ(post("/job/cancel-with-children", job + "}").at("cancelled"), 1);
     EXPECT_EQ(get("/job/runs?id=3").at("state"), "deleted");
@@ -234,11 +236,11 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
     std::string text;
     for (const auto& payload : payloads) text += payload + "\n";
     folder.write("payloads", text);
-    shell("rowq push --lines --group g --header a=hunter2 <payloads");
+    shell("rowq push --lines --job-group g --header a=hunter2 <payloads");
     shell(work(
         "--drain --max-attempts 1 --exec 'rowq step hunter2 -- cat; echo KeyError: hunter2 >&2; exit 1'"));
     shell(
-        "rowq push --unique hunter2 --partition-key hunter2 hunter2 && " +
+        "rowq push --unique-key hunter2 --partition-key hunter2 hunter2 && " +
         work("--drain --exec cat"));
     shell("rowq schedule add s --cron @yearly --header a=hunter2 hunter2");
     const auto leaking_routes = [&] {
@@ -247,7 +249,7 @@ TEST_P(UiAccess, no_route_reveals_a_redacted_value) {
         for (const auto& route : document.at("paths").items()) {
             if (!route.value().contains("get")) continue;
             const bool by_id = route.key() == "/job" || route.key().starts_with("/job/");
-            const std::string name = route.key() == "/group" ? "?name=g" : "";
+            const std::string name = route.key() == "/job-group" ? "?name=g" : "";
             for (std::size_t id = 1; id <= (by_id ? payloads.size() : 1); ++id) {
                 const auto body = get(route.key() + (by_id ? "?id=" + std::to_string(id) : name));
                 if (body.dump().find("hunter") != std::string::npos) leaks.insert(route.key());

@@ -1,4 +1,4 @@
-// rowq push --unique, and the retention options of rowq work.
+// rowq push --unique-key, and the retention options of rowq work.
 #include "cli/program_fixture.hpp"
 
 #include <csignal>
@@ -11,9 +11,9 @@ class UniqueCommand : public CliTest {};
 ROWQ_CASES(UniqueCommand, cases_of(ClaimStrategy::lease));
 
 TEST_P(UniqueCommand, reports_each_outcome) {
-    EXPECT_EQ(run("rowq push a --unique k --unique-window 1d").out, "1 inserted\n");
+    EXPECT_EQ(run("rowq push a --unique-key k --unique-window 1d").out, "1 inserted\n");
     EXPECT_EQ(
-        run("rowq push b --unique k --unique-window 1d --json").out,
+        run("rowq push b --unique-key k --unique-window 1d --json").out,
         "{\"id\":1,\"outcome\":\"duplicate\"}\n");
     EXPECT_EQ(
         run(R"(printf 'k\tc\td\nl\te\nl\tf\n' | rowq push --unique-lines --on-conflict replace)")
@@ -30,7 +30,7 @@ TEST_P(UniqueCommand, reports_each_outcome) {
 TEST_P(UniqueCommand, works_on_an_adopted_table) {
     const auto ended =
         run("rowq init -q --table mine && rowq adopt mine > mine.toml && "
-            "rowq --config mine.toml --table mine push a --queue q --unique k && "
+            "rowq --config mine.toml --table mine push a --queue q --unique-key k && "
             "rowq --config mine.toml --table mine work --queue q --exec cat --drain");
     EXPECT_EQ(ended.out, "1 inserted\na") << ended.err;
 }

@@ -49,15 +49,15 @@ TEST_P(ScriptWorkflows, return_their_output_and_their_fate) {
         65, R"(printf 'printf a\nexit 3\necho c' | )" + push_and_wait + "--lines",
         "a\n\nc\nrowq: job");
     EXPECT_EQ(lines("out"), Lines{"plain"});
-    for (const char* mistake : {"--after ''", "--group ''", "--run-anyway", "--timeout 1s"})
+    for (const char* mistake : {"--after ''", "--job-group ''", "--run-anyway", "--timeout 1s"})
         expect_exit(2, std::string("rowq push x ") + mistake);
 }
 
 TEST_P(ScriptWorkflows, read_their_parents) {
     const auto good = pushed("--result 'printf a'"), bad = pushed("--keep-result 1h false");
-    expect_exit(0, R"(printf 'printf b\nprintf c' | rowq push --lines --group g)");
+    expect_exit(0, R"(printf 'printf b\nprintf c' | rowq push --lines --job-group g)");
     const auto join =
-        pushed("--result --after " + good + " --after-group g 'rowq job parents --raw'");
+        pushed("--result --after " + good + " --after-job-group g 'rowq job parents --raw'");
     const auto worker = start_script_worker();
     expect_exit(65, push_and_wait + "--after " + bad + " 'echo >ran'");
     EXPECT_EQ(
@@ -66,16 +66,16 @@ TEST_P(ScriptWorkflows, read_their_parents) {
                    " 'rowq job parents'"),
         "\na\n");
     expect_exit(75, "rowq result " + join);
-    EXPECT_EQ(expect_exit(0, "rowq group close -q g && " + await_result + join), "abc");
+    EXPECT_EQ(expect_exit(0, "rowq job-group close -q g && " + await_result + join), "abc");
     EXPECT_TRUE(lines("ran").empty());
 }
 
 TEST_P(ScriptWorkflows, may_print_too_much_as_members_but_their_callback_notices) {
-    const auto member = pushed("--group g 'head -c 1300000 /dev/zero'");
+    const auto member = pushed("--job-group g 'head -c 1300000 /dev/zero'");
     const auto worker = start_script_worker();
-    expect_exit(0, "rowq group close g && " + push_and_wait + "--after-group g true");
+    expect_exit(0, "rowq job-group close g && " + push_and_wait + "--after-job-group g true");
     expect_exit(65, "rowq result " + member, "is done: its result was not kept");
-    expect_exit(65, push_and_wait + "--after-group g 'rowq job parents'");
+    expect_exit(65, push_and_wait + "--after-job-group g 'rowq job parents'");
 }
 
 TEST_P(ScriptWorkflows, expire_in_a_queue_without_workers) {
@@ -119,17 +119,18 @@ TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
 }
 
 TEST_P(ScriptWorkflows, await_jobs_and_end_at_a_call_that_fails) {
-    const auto child = pushed("--group g --queue other 'echo child'");
-    const auto job = pushed("--result 'rowq job await " + child + " && rowq job await-group g'");
+    const auto child = pushed("--job-group g --queue other 'echo child'");
+    const auto job =
+        pushed("--result 'rowq job wait-for-jobs " + child + " && rowq job wait-for-job-group g'");
     expect_exit(9, work("--exec sh --id " + job), "is waiting");
-    expect_exit(0, work("--exec sh --id " + child) + " && rowq group close g");
+    expect_exit(0, work("--exec sh --id " + child) + " && rowq job-group close g");
     const auto worker = start_script_worker();
     EXPECT_EQ(expect_exit(0, await_result + job), "child\n");
 
     const auto expect_fatal = [&](const std::string& call, const std::string& words) {
         expect_exit(65, push_and_wait + "'" + call + "; echo >>went_on'", words);
     };
-    expect_fatal("rowq job await 999", "999");
+    expect_fatal("rowq job wait-for-jobs 999", "999");
     expect_fatal("rowq job sleep nap soon", "soon");
     expect_fatal("rowq step big -- yes", "1 MiB");
     expect_fatal("rowq step outer -- rowq job sleep inner 1s", "cannot contain");
@@ -205,9 +206,9 @@ TEST_P(ScriptSteps, replay_what_they_have_caught) {
         rowq step release ./do release$?
         rowq step killed sh -c './do killed; kill $PPID' || rowq step after ./do after
         child=$(rowq step push rowq push --result './do child 1 || exit 65')
-        if rowq job await $child; then rowq step ship ./do ship; else rowq step refund ./do refund; fi
+        if rowq job wait-for-jobs $child; then rowq step ship ./do ship; else rowq step refund ./do refund; fi
         rowq step repair rowq redrive $child
-        rowq job await $child
+        rowq job wait-for-jobs $child
         exit 65)sh");
     expect_end(65, "charge release42 killed after child refund child");
     expect_exit(0, "rowq show 1", "charge: failed, and the job went on");
@@ -264,11 +265,11 @@ TEST_P(ScriptSteps, retry_and_notice_other_arguments) {
 }
 
 TEST_P(ScriptSteps, are_cancelled_with_their_children) {
-    const auto worker =
-        start_job("rowq job await $(rowq step push rowq push --group g --queue idle x)");
+    const auto worker = start_job(
+        "rowq job wait-for-jobs $(rowq step push rowq push --job-group g --queue idle x)");
     ASSERT_TRUE(eventually_logs("job 1 is waiting"));
     expect_exit(0, "rowq cancel 1 --with-children", "2 cancelled");
-    expect_exit(0, "rowq group close g && rowq group remove g 2 && rowq group wait g");
+    expect_exit(0, "rowq job-group close g && rowq job-group remove g 2 && rowq job-group wait g");
 }
 
 }} // namespace rowq::test

@@ -110,7 +110,7 @@ TEST_P(Fairness, a_claim_of_one_key_takes_its_due_jobs_in_order) {
     Claiming claims(database(), tenants());
     std::vector<Claiming::HeldPtr> held;
     const auto next = [&](const Value& key) {
-        auto claimed = claims.strategy().claim({.scope = {.key = key}});
+        auto claimed = claims.strategy().claim({.filter = {.key = key}});
         return claimed.rows.empty() ? "none" : id_of(held.emplace_back(std::move(claimed.rows[0])));
     };
     for (const char* id : {"7", "4", "none"}) EXPECT_EQ(next(std::string("b")), id);
@@ -355,7 +355,7 @@ TEST_P(FairOnPostgres, a_claim_of_one_key_does_not_read_the_backlog_of_another) 
     EXPECT_EQ(
         Claiming(database(), tenants())
             .strategy()
-            .claim({.scope = {.key = std::string("b")}})
+            .claim({.filter = {.key = std::string("b")}})
             .rows.size(),
         1U);
     const std::string of_index = " FROM pg_stat_user_indexes WHERE indexrelname = 'jobs_";

@@ -24,12 +24,12 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
     const auto add = [&](const std::optional<Statement>& statement) {
         if (statement) all.push_back({*statement});
     };
-    const auto add_groups = [&](const GroupScan& scan) {
-        if (const auto* paged = std::get_if<PagedGroupScan>(&scan)) {
+    const auto add_groups = [&](const FifoGroupScan& scan) {
+        if (const auto* paged = std::get_if<PagedFifoGroupScan>(&scan)) {
             all.push_back({paged->page, true});
             all.push_back({paged->last_of_page, true});
         } else {
-            all.push_back({std::get<RecursiveGroupScan>(scan).from_first, true});
+            all.push_back({std::get<RecursiveFifoGroupScan>(scan).from_first, true});
         }
     };
     const auto add_claim = [&](const ClaimQuery& claim) {
@@ -43,7 +43,7 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
         add(scan.next_priority);
     };
     if (const auto* lease = std::get_if<LeasePlan>(&plan.claim)) {
-        if (lease->groups) add_groups(*lease->groups);
+        if (lease->fifo_groups) add_groups(*lease->fifo_groups);
         if (const auto* m = std::get_if<LeasePlan::UpdateReturning>(&lease->method))
             add_claim(m->claim);
         if (const auto* m = std::get_if<LeasePlan::SelectUpdate>(&lease->method))
@@ -55,7 +55,7 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
         add(lease->requeue_expired);
         if (lease->candidates) add_candidates(*lease->candidates);
     } else if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) {
-        if (rows->groups) add_groups(*rows->groups);
+        if (rows->fifo_groups) add_groups(*rows->fifo_groups);
         add_claim(rows->claim);
     } else if (const auto* keys = std::get_if<AdvisoryPlan>(&plan.claim)) {
         add_claim(keys->claim);
@@ -63,7 +63,7 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
             add(m->count_candidates);
     } else {
         const auto& files = std::get<FileLockPlan>(plan.claim);
-        if (files.groups) add_groups(*files.groups);
+        if (files.fifo_groups) add_groups(*files.fifo_groups);
         add_candidates(files.candidates);
     }
     if (idle) all.push_back({plan.inspection.due_queues, false, true});
@@ -90,7 +90,7 @@ protected:
         detail::TableSpec table(detail::Access::description(
             has_status ? jobs(roles).status("status", {"pending", "running", "sent"})
                        : jobs(roles)));
-        if (queue.empty()) table.read_all_groups();
+        if (queue.empty()) table.read_all_fifo_groups();
         auto opened = detail::claim::open_queue(
             *driver_, clock_, detail::sql::dialect_for(driver_->kind()),
             {.table = table,
@@ -214,13 +214,13 @@ TEST_P(FinishedFifoRows, are_skipped_in_one_group) {
     expect_few_reads(roles);
 }
 
-TEST_P(FinishedFifoRows, are_skipped_in_all_groups) {
+TEST_P(FinishedFifoRows, are_skipped_in_all_fifo_groups) {
     const Roles roles{.processed_at = true, .fifo = true};
     create_recommended_indexes(roles, "");
     expect_few_reads(roles, "");
 }
 
-TEST_P(FinishedFifoRows, are_skipped_by_status_in_all_groups) {
+TEST_P(FinishedFifoRows, are_skipped_by_status_in_all_fifo_groups) {
     has_status = true;
     const Roles roles{.priority = false, .retry_after = false, .fifo = true};
     create_recommended_indexes(roles, "");

@@ -116,9 +116,9 @@ TEST_P(PushPaths, any_client_can_push_a_graph_in_its_own_transaction) {
     TextClient client(*own, postgres());
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
         own->run("BEGIN");
-        const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.group = "g"});
+        const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.job_group = "g"});
         EXPECT_TRUE(error_of([&] { publisher->push(client, "orphan", {.after = {999}}); }));
-        publisher->push(client, "join", {.after = parents, .after_group = "g"});
+        publisher->push(client, "join", {.after = parents, .after_job_group = "g"});
         own->run(end);
         for (const std::string table : {"rowq_jobs", "rowq_promises", "rowq_waits"})
             EXPECT_EQ(session().number("SELECT count(*) FROM " + table), end == "COMMIT" ? 4 : 0);

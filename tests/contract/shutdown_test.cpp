@@ -30,6 +30,7 @@ protected:
                   " AND retry_after = '2020-01-01 00:00:00.000000'"),
             1)
             << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Kind::failed), 0U);
     }
 
     Gate gate;

@@ -221,13 +221,13 @@ TEST_P(DurableSteps, replay_a_caught_failure_until_a_redrive_names_its_step) {
 }
 
 TEST_P(DurableStepsOnLeases, replay_the_fates_of_jobs_that_were_redriven_since) {
-    const auto child = push("child", {.group = "g"});
-    client->close_group("g");
+    const auto child = push("child", {.job_group = "g"});
+    client->close_job_group("g");
     const auto job = push("x", {.after = {child}, .run_anyway = true});
     run([&](Flow flow) {
         for (const bool succeeded :
-             {flow.await({child}).at(0).state == done, flow.await_group("g").succeeded(),
-              flow.parents().at(0).state == done,
+             {flow.wait_for_jobs({child}).at(0).state == done,
+              flow.wait_for_job_group("g").succeeded(), flow.parents().at(0).state == done,
               flow.wait_for_any("first", {WaitTarget::job(child)}).value().job.value().state ==
                   done})
             step(flow, succeeded ? "ship" : "refund");
@@ -245,7 +245,7 @@ TEST_P(DurableStepsOnLeases, replay_the_fates_of_jobs_that_were_redriven_since) 
 TEST_P(DurableSteps, that_died_of_a_child_or_a_timeout_need_only_a_redrive) {
     push("x");
     run([&](Flow flow) {
-        if (flow.await({child_of(flow)}).at(0).state != done) throw Declined();
+        if (flow.wait_for_jobs({child_of(flow)}).at(0).state != done) throw Declined();
         if (!flow.wait_for_event("paid", 50ms)) throw std::runtime_error("unpaid");
     });
     EXPECT_EQ(value_of(1), "dead: declined");
@@ -285,16 +285,16 @@ TEST_P(DurableStepsOnLeases, in_a_slow_branch_can_cause_what_another_waits_for) 
 
 TEST_P(DurableStepsOnLeases, wake_for_the_wait_of_any_branch) {
     push("x");
-    client->open_group("g");
+    client->open_job_group("g");
     run([&](Flow flow) {
-        auto one = std::async(std::launch::async, [&] { flow.await_group("g"); });
+        auto one = std::async(std::launch::async, [&] { flow.wait_for_job_group("g"); });
         auto other =
             std::async(std::launch::async, [&] { flow.wait_for_event("go"), step(flow, "woken"); });
     });
     ASSERT_TRUE(becomes(1, JobState::waiting));
     client->send_event("go");
     ASSERT_TRUE(reaches("woken") && becomes(1, JobState::waiting));
-    client->close_group("g");
+    client->close_job_group("g");
     EXPECT_EQ(fate(), done);
 }
 
@@ -541,16 +541,16 @@ TEST_P(DurableStepsOnLeases, find_the_events_and_signals_that_came_during_a_long
 }
 
 TEST_P(DurableStepsOnLeases, a_group_finishes_without_a_member_that_is_removed) {
-    const auto hopeless = push("bad", {.group = "g"});
-    push("ok", {.group = "g"});
-    const auto callback = push("c", {.after_group = "g"});
-    client->close_group("g");
+    const auto hopeless = push("bad", {.job_group = "g"});
+    push("ok", {.job_group = "g"});
+    const auto callback = push("c", {.after_job_group = "g"});
+    client->close_job_group("g");
     work_on_graphs();
     ASSERT_EQ(fate(callback), dead);
     expect_error(ErrorCode::not_found, "not a member", [&] {
-        admin().remove_from_group("other", hopeless);
+        admin().remove_from_job_group("other", hopeless);
     });
-    admin().remove_from_group("g", hopeless);
+    admin().remove_from_job_group("g", hopeless);
     EXPECT_TRUE(eventually([&] { return value_of(callback) == "c(ok)"; }));
 }
 
@@ -560,18 +560,18 @@ TEST_P(DurableSteps, are_cancelled_with_their_children_but_not_with_a_shared_job
     work([&](Text job, const Delivery& delivery) {
         const Workflow flow(delivery);
         if (job == "root") child_of(flow, "middle");
-        if (job == "middle") child_of(flow, "leaf", {.group = "g"});
+        if (job == "middle") child_of(flow, "leaf", {.job_group = "g"});
         if (job == "leaf")
             flow.step("s", [&] {
                 return note("leaf"), eventually([&] { return delivery.cancelled(); });
             });
-        flow.await({shared});
+        flow.wait_for_jobs({shared});
     });
     ASSERT_TRUE(
         reaches("leaf") && becomes(stranger, JobState::waiting) &&
         becomes(root, JobState::waiting));
     EXPECT_EQ(admin().cancel_with_children(root, soon).cancelled, 3);
-    EXPECT_TRUE(client->group("g").cancelled);
+    EXPECT_TRUE(client->job_group("g").cancelled);
     EXPECT_EQ(count("failed_at IS NULL"), 2);
     expect_error(ErrorCode::not_found, "no job", [&] { return admin().cancel_with_children(99); });
 }

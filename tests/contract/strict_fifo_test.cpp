@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 class StrictFifo : public QueueTest {
 protected:
-    enum class Reads { one_group, all_groups, keys };
+    enum class Reads { one_group, all_fifo_groups, keys };
     struct Shape {
         Reads reads = Reads::one_group;
         bool status = false; // a status column and order_by, instead of failed_at
@@ -26,7 +26,7 @@ protected:
     // Runs `scenario` for each shape, on a new table with the recommended indexes. Group "a" has the
     // jobs 1 to 3, whose priorities would reverse them. Group "b" has job 4.
     void for_each_shape(FifoOrder order, const std::function<void()>& scenario) {
-        for (const auto reads : {Reads::one_group, Reads::all_groups, Reads::keys}) {
+        for (const auto reads : {Reads::one_group, Reads::all_fifo_groups, Reads::keys}) {
             for (const bool status : {false, true}) {
                 SCOPED_TRACE(testing::Message() << static_cast<int>(reads) << " status " << status);
                 shape = {reads, status, order};
@@ -92,7 +92,7 @@ protected:
         Broker consumer = broker();
         auto subscription =
             shape.reads == Reads::one_group ? consumer.subscribe(events(), "a", handler)
-            : shape.reads == Reads::all_groups
+            : shape.reads == Reads::all_fifo_groups
                 ? consumer.subscribe(events(), all_queues, handler)
                 : consumer.subscribe(events(), handler).order(detail::key_ordering(shape.order));
         subscription.workers(2).max_attempts(3).backoff(20ms, 20ms).poll_interval(5ms).drain();

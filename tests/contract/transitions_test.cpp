@@ -222,7 +222,7 @@ private:
         PushOptions with;
         if (std::ranges::count(trial.path.events, Event::expire) > 0) with.expires = 1h;
         if (trial.expected.keeps_result()) with.keep_result = 1h;
-        if (shape == Shape::member) with.group = trial.name;
+        if (shape == Shape::member) with.job_group = trial.name;
         if (shape == Shape::dependent)
             with.after = {trial.other = publisher("idle").push("", {.keep_result = 1h})};
         if (shape == Shape::deferred) {
@@ -238,8 +238,8 @@ private:
         if (with.expires) trial.deadline = session().one("SELECT max(due_us) FROM rowq_wakeups");
         if (shape == Shape::parent) trial.other = publisher("idle").push("", {.after = {trial.id}});
         if (shape != Shape::member) return;
-        trial.other = publisher("idle").push("", {.after_group = trial.name});
-        client_->close_group(trial.name);
+        trial.other = publisher("idle").push("", {.after_job_group = trial.name});
+        client_->close_job_group(trial.name);
     }
 
     void attempt(Trial& trial, Event event) {
@@ -288,7 +288,7 @@ private:
         case Event::replace:
         case Event::replace_member: {
             UniqueOptions how{.on_conflict = OnConflict::replace};
-            if (event == Event::replace_member) how.push.group = trial.name;
+            if (event == Event::replace_member) how.push.job_group = trial.name;
             return void(publisher("q").push_unique(trial.name, "", how));
         }
         case Event::absorb:
@@ -399,7 +399,8 @@ private:
         EXPECT_EQ(client_->result(trial.id).state, wanted.result);
         if (wanted.shape != Shape::member) return;
         for (const auto& group :
-             {client_->group(trial.name), admin_->show_group(trial.name).value().group}) {
+             {client_->job_group(trial.name),
+              admin_->show_job_group(trial.name).value().job_group}) {
             EXPECT_EQ(group.pending, wanted.result == ResultState::pending || wanted.has_successor);
             EXPECT_EQ(group.done, wanted.result == ResultState::done);
             EXPECT_EQ(group.pending + group.done + group.failed, 1);

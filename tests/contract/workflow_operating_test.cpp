@@ -38,7 +38,7 @@ protected:
             if (task == "sleep") flow.sleep("nap", 1h);
             if (task == "event") flow.wait_for_event("early", 0s);
             if (task == "event") flow.wait_for_event("go");
-            if (task.starts_with("await ")) flow.await({task.substr(6)});
+            if (task.starts_with("await ")) flow.wait_for_jobs({task.substr(6)});
             if (task != "hang") return task;
             delivery.set_progress(0.25, "a quarter");
             ++hanging;
@@ -123,31 +123,32 @@ TEST_P(WorkflowOperating, cancelling_a_group_ends_its_running_and_queued_members
     create();
     const std::int64_t size = lease() ? 1'100 : 20; // more than one batch
     const auto members = publisher().push_many(
-        std::vector<std::string>(static_cast<std::size_t>(size), "hang"), {.group = "g"});
-    const Id success = push("s", {.after_group = "g"});
-    const Id completion = push("c", {.after_group = "g", .run_anyway = true});
+        std::vector<std::string>(static_cast<std::size_t>(size), "hang"), {.job_group = "g"});
+    const Id success = push("s", {.after_job_group = "g"});
+    const Id completion = push("c", {.after_job_group = "g", .run_anyway = true});
     start_workers();
     ASSERT_TRUE(eventually(
         soon, [&] { return hanging == 2 && admin().show(members[0])->progress; }, often));
     EXPECT_EQ(admin().show(members[0])->progress.value().message, "a quarter");
     EXPECT_EQ(why(success).code, "waiting_for_group");
-    EXPECT_TRUE(admin().show_group("g").value().graph.truncated);
+    EXPECT_TRUE(admin().show_job_group("g").value().graph.truncated);
 
-    EXPECT_EQ(admin().cancel_group("g", soon).cancelled, size);
+    EXPECT_EQ(admin().cancel_job_group("g", soon).cancelled, size);
     EXPECT_EQ(client().result(completion, soon).state, ResultState::done);
     EXPECT_EQ(client().result(success, soon).state, ResultState::dead);
-    EXPECT_EQ(admin().cancel_group("g").cancelled, 0);
-    const auto group = admin().groups().groups.at(0);
+    EXPECT_EQ(admin().cancel_job_group("g").cancelled, 0);
+    const auto group = admin().job_groups().job_groups.at(0);
     EXPECT_TRUE(group.cancelled && group.complete() && group.failed == size);
-    EXPECT_EQ(error_of([&] { admin().cancel_group("x"); }).value().code(), ErrorCode::not_found);
+    EXPECT_EQ(
+        error_of([&] { admin().cancel_job_group("x"); }).value().code(), ErrorCode::not_found);
 }
 
 TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends) {
     create();
-    const Id done = push("value", {.group = "g"});
+    const Id done = push("value", {.job_group = "g"});
     const Id sleeper = push("sleep", {.after = {done}}), listener = push("event");
-    const Id callback = push("c", {.after_group = "g"});
-    const Id parent = push("p", {.delay = 1h, .group = "h"}),
+    const Id callback = push("c", {.after_job_group = "g"});
+    const Id parent = push("p", {.delay = 1h, .job_group = "h"}),
              orphan = push("o", {.after = {parent}});
     start_workers();
     ASSERT_TRUE(eventually([&] { return why(sleeper).code == "sleeping"; }));
@@ -173,8 +174,8 @@ TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends)
 
     // Reading notices what has happened behind the promises, and writes nothing.
     session().run("DELETE FROM rowq_jobs WHERE id = 5; DELETE FROM rowq_waits WHERE job_id = '2'");
-    EXPECT_TRUE(admin().groups("", 1).more);
-    EXPECT_EQ(admin().groups("g").groups.at(0).failed, 1);
+    EXPECT_TRUE(admin().job_groups("", 1).more);
+    EXPECT_EQ(admin().job_groups("g").job_groups.at(0).failed, 1);
     EXPECT_EQ(why(orphan).code, "waiting_for_worker");
     EXPECT_EQ(why(sleeper).code, "waiting_for_nothing");
     EXPECT_EQ(
@@ -189,7 +190,7 @@ TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends)
         EXPECT_FALSE(admin().workflow(done));
         EXPECT_EQ(why(callback).code, "waiting");
         EXPECT_EQ(
-            error_of([&] { static_cast<void>(admin().groups()); }).value().code(),
+            error_of([&] { static_cast<void>(admin().job_groups()); }).value().code(),
             ErrorCode::schema);
     }
 }
@@ -198,8 +199,8 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
     create(Ordering::key);
     push("await 2", {.partition_key = "a"});
     push("await 1", {.partition_key = "b"});
-    push("await 4", {.partition_key = "c", .group = "g"});
-    push("callback", {.partition_key = "d", .after_group = "g"});
+    push("await 4", {.partition_key = "c", .job_group = "g"});
+    push("callback", {.partition_key = "d", .after_job_group = "g"});
     push("await 6", {.partition_key = "e"});
     push("sleep", {.partition_key = "moves to e"});
     push("await 8", {.partition_key = "f"});

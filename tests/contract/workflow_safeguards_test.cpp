@@ -151,8 +151,8 @@ protected:
         return eventually(
             soon, [&] { return rows("rowq_waits WHERE ticket > 0") == 0; }, often);
     }
-    long long promises(Text scope) {
-        return rows("rowq_promises WHERE scope LIKE " + literal(scope));
+    long long promises(Text owner) {
+        return rows("rowq_promises WHERE scope LIKE " + literal(owner));
     }
     static rowq::Table<void> bare(Text name) {
         return rowq::table(name)
@@ -397,11 +397,12 @@ TEST_P(WorkflowSafeguards, ids_that_may_return_allow_no_steps_or_deadlines) {
     session().run("INSERT INTO chosen VALUES (1, 'q', '{}', 'x', '2020-01-01 00:00:00.000000')");
     auto direct = store();
     const detail::workflow::StepName earlier_await{
-        .type = detail::workflow::StepName::Type::group, .name = "g"};
+        .type = detail::workflow::StepName::Type::job_group, .name = "g"};
     direct.write(direct.store_record("1", {earlier_await}));
     workers.emplace(broker()).subscribe(table, "q", [&](Text, const Delivery& job) {
         expect_error(ErrorCode::invalid_config, "created_at", [&] { step(job, "s"); });
-        expect_error(ErrorCode::not_found, "no job group", [&] { Workflow(job).await_group("g"); });
+        expect_error(
+            ErrorCode::not_found, "no job group", [&] { Workflow(job).wait_for_job_group("g"); });
     });
     workers->start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
@@ -470,18 +471,18 @@ TEST_P(WorkflowSafeguards, progress_before_a_redrive_renews_no_attempt_after_it)
 // Waits and signals
 
 TEST_P(WorkflowSafeguards, a_wait_that_could_never_end_is_refused) {
-    const auto id = push("x", {.group = "g"});
+    const auto id = push("x", {.job_group = "g"});
     const auto job = take();
     const Workflow flow(job);
-    expect_error(ErrorCode::invalid_config, "itself", [&] { flow.await({id}); });
-    expect_error(ErrorCode::invalid_config, "a member", [&] { flow.await_group("g"); });
+    expect_error(ErrorCode::invalid_config, "itself", [&] { flow.wait_for_jobs({id}); });
+    expect_error(ErrorCode::invalid_config, "a member", [&] { flow.wait_for_job_group("g"); });
     expect_error(ErrorCode::invalid_config, "first of 1", [&] { flow.wait_for_any("w", {}); });
     expect_error(
         ErrorCode::not_found, "no result", [&] { flow.wait_for_any("w", {WaitTarget::job(9)}); });
     const auto reused = push("earlier", {.delay = 1h});
     finish(reused);
     publisher->push("keeps no result", {.delay = 1h, .columns = {{"id", 2}}});
-    expect_error(ErrorCode::not_found, "no result", [&] { flow.await({reused}); });
+    expect_error(ErrorCode::not_found, "no result", [&] { flow.wait_for_jobs({reused}); });
 }
 
 TEST_P(WorkflowSafeguards, a_job_without_a_due_time_cannot_wait) {
@@ -604,15 +605,15 @@ TEST_P(WorkflowSafeguards, a_race_for_a_job_that_is_ordered_behind_is_refused) {
 
 TEST_P(WorkflowSafeguards, an_await_returns_no_pending_job_after_a_redrive_at_any_moment) {
     const auto job = take_new();
-    const auto child = push("child", {.delay = 1h, .group = "g"});
-    client->close_group("g");
+    const auto child = push("child", {.delay = 1h, .job_group = "g"});
+    client->close_job_group("g");
     std::stop_source never_suspend;
     never_suspend.request_stop();
     const auto flow = Workflow(job).in_branch({.stop = never_suspend.get_token()});
     const auto await_both = [&] {
         try {
-            EXPECT_NE(flow.await({child}).at(0).state, pending);
-            EXPECT_TRUE(flow.await_group("g").complete());
+            EXPECT_NE(flow.wait_for_jobs({child}).at(0).state, pending);
+            EXPECT_TRUE(flow.wait_for_job_group("g").complete());
         } catch (const Interrupted&) {
             return; // it would have waited
         }
@@ -640,22 +641,22 @@ TEST_P(WorkflowLocks, an_uncommitted_push_keeps_its_parents_from_retention) {
     const auto job = take_new();
     for (const bool ends_first : {true, false}) {
         const auto parent = push("parent", {.delay = 1h});
-        const auto scope = "job:" + rowq::to_string(parent);
+        const auto owner = "job:" + rowq::to_string(parent);
         if (ends_first) finish(parent);
         session().run(
-            "UPDATE rowq_promises SET check_us = check_us * 2 WHERE scope <> " + literal(scope));
+            "UPDATE rowq_promises SET check_us = check_us * 2 WHERE scope <> " + literal(owner));
         Workflow(job).step("push", [&](Tx& tx) {
             publisher->push(tx, "child", {.delay = 1h, .after = {parent}});
             if (!ends_first) finish(parent);
             // MySQL locks only a parent that has ended. Its retention waits for the push, and gives up.
             const auto unlocked = session().rows(
-                "SELECT 1 FROM rowq_promises WHERE scope = " + literal(scope) +
+                "SELECT 1 FROM rowq_promises WHERE scope = " + literal(owner) +
                 " FOR UPDATE SKIP LOCKED");
             EXPECT_EQ(unlocked.empty(), postgres() || ends_first);
             EXPECT_TRUE(!error_of([&] { prune(); }) || mysql());
         });
         prune();
-        EXPECT_EQ(promises(scope), 1);
+        EXPECT_EQ(promises(owner), 1);
     }
 }
 
@@ -679,38 +680,42 @@ TEST_P(
 
 TEST_P(
     WorkflowSafeguards, a_closed_group_takes_members_while_one_is_revived_but_not_after_a_cancel) {
-    admin().cancel(push("member", {.group = "g"}));
-    client->close_group("g");
+    admin().cancel(push("member", {.job_group = "g"}));
+    client->close_job_group("g");
     session().run("UPDATE jobs SET failed_at = NULL");
-    push("added", {.group = "g"});
+    push("added", {.job_group = "g"});
     auto direct = store();
-    direct.write(direct.close_group("g", cancelled)); // a cancel that has yet to reach the members
-    client->close_group("g");
-    expect_error(ErrorCode::invalid_config, "is cancelled", [&] { push("late", {.group = "g"}); });
-    expect_error(ErrorCode::not_found, "no job group", [&] { client->close_group("misspelt"); });
+    direct.write(
+        direct.close_job_group("g", cancelled)); // a cancel that has yet to reach the members
+    client->close_job_group("g");
+    expect_error(
+        ErrorCode::invalid_config, "is cancelled", [&] { push("late", {.job_group = "g"}); });
+    expect_error(
+        ErrorCode::not_found, "no job group", [&] { client->close_job_group("misspelt"); });
 }
 
 TEST_P(WorkflowSafeguards, a_group_expires_only_after_its_last_member_and_then_takes_no_callback) {
-    finish(push("early", {.group = "g"}));
-    const auto late = push("late", {.group = "g"});
-    client->close_group("g");
+    finish(push("early", {.job_group = "g"}));
+    const auto late = push("late", {.job_group = "g"});
+    client->close_job_group("g");
     prune();
-    EXPECT_EQ(client->group("g").done, 1);
+    EXPECT_EQ(client->job_group("g").done, 1);
     finish(late);
     session().run(
         "UPDATE rowq_promises SET check_us = 0; UPDATE rowq_promises SET changed_us = 0 WHERE scope = 'group:g'");
     prune(0h);
-    EXPECT_EQ(client->group("g").done, 2);
+    EXPECT_EQ(client->job_group("g").done, 2);
     prune();
-    expect_error(ErrorCode::not_found, "no job group", [&] { return client->group("g"); });
-    expect_error(ErrorCode::not_found, "no job group", [&] { push("x", {.after_group = "g"}); });
+    expect_error(ErrorCode::not_found, "no job group", [&] { return client->job_group("g"); });
+    expect_error(
+        ErrorCode::not_found, "no job group", [&] { push("x", {.after_job_group = "g"}); });
     prune();
-    client->open_group("g");
-    EXPECT_EQ(client->group("g").done, 0);
+    client->open_job_group("g");
+    EXPECT_EQ(client->job_group("g").done, 0);
 }
 
 TEST_P(WorkflowSafeguards, a_large_group_leaves_no_member_to_the_next_one_with_its_name) {
-    push_numbers(detail::workflow::page_size + 1, {.group = "g"});
+    push_numbers(detail::workflow::page_size + 1, {.job_group = "g"});
     session().run(fmt::format(
         "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE scope = 'group:g'",
         static_cast<int>(deleted)));
@@ -725,12 +730,12 @@ TEST_P(WorkflowSafeguards, retention_keeps_a_young_result_and_all_that_a_dead_jo
     client->send_event("go");
     auto job = take_new();
     step(job, "s");
-    Workflow(job).await({awaited});
+    Workflow(job).wait_for_jobs({awaited});
     job.settle(dead_letter());
     client->send_signal(3, "s");
     prune();
-    for (const auto* scope : {"job:1", "job:2", "job:3", "steps:3", "signal:%", "event:go"})
-        EXPECT_EQ(promises(scope), 1) << scope;
+    for (const auto* owner : {"job:1", "job:2", "job:3", "steps:3", "signal:%", "event:go"})
+        EXPECT_EQ(promises(owner), 1) << owner;
 }
 
 TEST_P(WorkflowSafeguards, retention_leaves_alone_what_has_changed_since_it_was_read) {
@@ -743,7 +748,7 @@ TEST_P(WorkflowSafeguards, retention_leaves_alone_what_has_changed_since_it_was_
         direct.bound(statements.remove(wait)), direct.bound(statements.postpone(wait, {})),
         direct.bound(
             statements.postpone_ended_waits({&wait.job, 1}, detail::workflow::never_checked, {})),
-        direct.bound(statements.remove(detail::sql::Promise{.scope = "job:2"}))};
+        direct.bound(statements.remove(detail::sql::Promise{.owner = "job:2"}))};
     for (const auto& result : direct.write(changes)) EXPECT_EQ(result.affected, 0U);
 }
 
@@ -791,14 +796,14 @@ TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
 }
 
 TEST_P(WorkflowLocks, retention_spares_a_name_that_was_pruned_and_renewed_meanwhile) {
-    client->open_group("g");
+    client->open_job_group("g");
     client->send_event("e", "", 0s);
     session().run(fmt::format(
         "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE scope = 'group:g'",
         static_cast<int>(deleted)));
     const auto renew = [&] {
         prune(1h);
-        push("member", {.group = "g"});
+        push("member", {.job_group = "g"});
         EXPECT_TRUE(client->send_event("e"));
     };
     auto future = store(1h);
@@ -807,7 +812,7 @@ TEST_P(WorkflowLocks, retention_spares_a_name_that_was_pruned_and_renewed_meanwh
     // With an open store, retention selects its rows between its first two readings of the time.
     EXPECT_TRUE(interrupt(
         2, [&] { detail::workflow::prune_promises(future, oldest); }, renew));
-    EXPECT_EQ(client->group("g").pending, 1);
+    EXPECT_EQ(client->job_group("g").pending, 1);
     EXPECT_EQ(promises("event:e"), 1);
 }
 
@@ -841,12 +846,12 @@ TEST_P(WorkflowSafeguards, a_dead_letter_table_is_registered_at_the_start_and_by
 // The sweep hides a missing wake-up from other tests, but takes hours on a large table.
 TEST_P(WorkflowSafeguards, every_change_that_can_end_a_wait_leaves_a_wakeup) {
     const auto leaves = [&](const auto& change) { return change(), take_wakeups(); };
-    const auto members = push_numbers(2, {.group = "g"});
+    const auto members = push_numbers(2, {.job_group = "g"});
     EXPECT_EQ(leaves([&] { client->send_event("e"); }), 1U);
     EXPECT_EQ(leaves([&] { client->send_signal(1, "s"); }), 1U);
-    EXPECT_EQ(leaves([&] { client->close_group("g"); }), 1U);
+    EXPECT_EQ(leaves([&] { client->close_job_group("g"); }), 1U);
     EXPECT_EQ(leaves([&] { admin().cancel(1); }), 2U) << "for the job and its group";
-    EXPECT_EQ(leaves([&] { admin().remove_from_group("g", 1); }), 1U);
+    EXPECT_EQ(leaves([&] { admin().remove_from_job_group("g", 1); }), 1U);
     EXPECT_EQ(leaves([&] { publisher->push("x", {.after = members, .run_anyway = true}); }), 1U);
     admin().cancel(3), take_wakeups();
     EXPECT_EQ(leaves([&] { admin().redrive({.ids = {3}}); }), 1U);
@@ -880,9 +885,9 @@ TEST_P(WorkflowLocks, a_pass_comes_back_for_a_locked_job) {
 }
 
 TEST_P(WorkflowSafeguards, a_pass_looks_for_new_members_once_it_has_locked_the_group) {
-    finish(push("first", {.group = "g"}));
+    finish(push("first", {.job_group = "g"}));
     push("late");
-    const auto callback = push("callback", {.after_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"});
     session().run("UPDATE rowq_promises SET state = 1 WHERE scope = 'group:g'");
     const auto join = [&] {
         session().run("UPDATE rowq_promises SET job_group = 'g' WHERE scope = 'job:2'");
@@ -908,8 +913,8 @@ TEST_P(WorkflowSafeguards, a_job_that_ends_between_two_readings_is_not_taken_for
     RacingSession racing(direct, {"", 2, [&] { finish(id); }});
     EXPECT_EQ(Reader(direct, &racing.transaction).promises({"job:1"}).at("job:1").state, done);
 
-    const auto member = push("member", {.group = "g"});
-    racing.race = {"", 2, [&] { push("added", {.group = "g"}), finish(member); }};
+    const auto member = push("member", {.job_group = "g"});
+    racing.race = {"", 2, [&] { push("added", {.job_group = "g"}), finish(member); }};
     EXPECT_TRUE(Reader(direct, &racing.transaction).find_blocking_member("g"));
 }
 
@@ -956,8 +961,9 @@ TEST_P(WorkflowLocks, the_resolver_comes_back_for_a_job_with_a_locked_result) {
 }
 
 TEST_P(WorkflowSafeguards, a_pending_group_does_not_hold_up_the_wait_of_another_branch) {
-    push("member", {.group = "g"});
-    const auto awaited = push("awaited"), job = push("x", {.after = {awaited}, .after_group = "g"});
+    push("member", {.job_group = "g"});
+    const auto awaited = push("awaited"),
+               job = push("x", {.after = {awaited}, .after_job_group = "g"});
     session().run(fmt::format(
         "UPDATE rowq_waits SET relation = {}",
         static_cast<int>(detail::sql::Wait::Relation::awaits_any)));
@@ -966,10 +972,10 @@ TEST_P(WorkflowSafeguards, a_pending_group_does_not_hold_up_the_wait_of_another_
 }
 
 TEST_P(WorkflowSafeguards, a_callback_does_not_fail_for_a_member_that_plain_sql_has_revived) {
-    admin().cancel(push("member", {.group = "g"}));
-    client->close_group("g");
+    admin().cancel(push("member", {.job_group = "g"}));
+    client->close_job_group("g");
     session().run("UPDATE jobs SET failed_at = NULL");
-    const auto callback = push("callback", {.after_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"});
     EXPECT_EQ(admin().show(callback).value().job.state, JobState::waiting);
 }
 

@@ -86,10 +86,10 @@ TEST_P(Workflows, dependents_die_with_their_parent_and_are_revived_with_it) {
 }
 
 TEST_P(Workflows, waiters_learn_of_each_end_outside_the_handler) {
-    const auto parents = push_numbers(5, {.delay = 1h, .keep_result = 1h, .group = "g"});
+    const auto parents = push_numbers(5, {.delay = 1h, .keep_result = 1h, .job_group = "g"});
     const auto direct = push("d", {.after = parents, .run_anyway = true});
-    const auto callback = push("c", {.after_group = "g", .run_anyway = true});
-    client->close_group("g");
+    const auto callback = push("c", {.after_job_group = "g", .run_anyway = true});
+    client->close_job_group("g");
     work_on_graphs();
     admin().cancel(1);
     admin().delete_job(2);
@@ -125,64 +125,64 @@ TEST_P(Workflows, a_callback_follows_the_close_and_the_last_run_of_every_member)
             ++runs;
             if (job == "7" && delivery.attempt() < 3) throw std::runtime_error("busy");
             if (job == "splits" && gate.wait())
-                publisher->push_many(tx, {"a", "7"}, {.group = "g"});
+                publisher->push_many(tx, {"a", "7"}, {.job_group = "g"});
             return 0;
         },
         8);
-    const auto first = push_numbers(20, {.group = "g"});
-    const auto callback = push("callback", {.after_group = "g"});
+    const auto first = push_numbers(20, {.job_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"});
     EXPECT_EQ(value_of(push("after all members so far", {.after = first})), "0");
     EXPECT_EQ(client->result(callback).state, pending);
-    push("splits", {.group = "g"});
-    client->close_group("g");
+    push("splits", {.job_group = "g"});
+    client->close_job_group("g");
     gate.open();
     EXPECT_EQ(client->result(callback, soon).get<int>(), 22 + 1 + 1 + 4);
     EXPECT_EQ(callbacks, 1);
-    EXPECT_EQ(client->group("g").done, 23);
+    EXPECT_EQ(client->job_group("g").done, 23);
     expect_error(
-        ErrorCode::invalid_config, "is complete", [&] { return push("late", {.group = "g"}); });
+        ErrorCode::invalid_config, "is complete", [&] { return push("late", {.job_group = "g"}); });
 }
 
 TEST_P(WorkflowsOnLeases, a_failed_member_stops_only_the_callback_for_success) {
-    const auto members = publisher->push_many({"ok", "bad"}, {.group = "g"});
-    const auto success = push("s", {.after_group = "g"}),
-               completion = push("c", {.after_group = "g", .run_anyway = true});
-    client->open_group("empty");
-    for (const auto* name : {"g", "empty"}) client->close_group(name);
+    const auto members = publisher->push_many({"ok", "bad"}, {.job_group = "g"});
+    const auto success = push("s", {.after_job_group = "g"}),
+               completion = push("c", {.after_job_group = "g", .run_anyway = true});
+    client->open_job_group("empty");
+    for (const auto* name : {"g", "empty"}) client->close_job_group(name);
     work_on_graphs();
-    EXPECT_EQ(value_of(push("e", {.after_group = "empty"})), "e");
+    EXPECT_EQ(value_of(push("e", {.after_job_group = "empty"})), "e");
     EXPECT_EQ(value_of(completion), "c(ok)(dead)");
     EXPECT_EQ(value_of(success), "dead: the job group \"g\" has failed: its member 2 is dead");
     broken = false;
     admin().redrive({.ids = members});
-    EXPECT_TRUE(client->group("g", soon).succeeded());
+    EXPECT_TRUE(client->job_group("g", soon).succeeded());
     EXPECT_TRUE(eventually([&] { return value_of(success) == "s(ok)(bad)"; }));
 }
 
 TEST_P(WorkflowsOnLeases, a_group_knows_of_one_redriven_member_among_many_dead_ones) {
-    const auto members = push_numbers(10, {.group = "g"});
-    client->close_group("g");
+    const auto members = push_numbers(10, {.job_group = "g"});
+    client->close_job_group("g");
     work([&](Text job) {
         if (broken) return dead_letter();
-        if (job == "0" && gate.wait()) push("added", {.group = "g"});
+        if (job == "0" && gate.wait()) push("added", {.job_group = "g"});
         return ack();
     });
-    ASSERT_EQ(client->group("g", soon).failed, 10);
+    ASSERT_EQ(client->job_group("g", soon).failed, 10);
     broken = false;
     admin().redrive({.ids = {members[0]}});
-    const auto callback = push("c", {.after_group = "g", .run_anyway = true});
+    const auto callback = push("c", {.after_job_group = "g", .run_anyway = true});
     EXPECT_EQ(count("retry_after > " + instant_from_now(database(), 600)), 1);
     gate.open();
     EXPECT_EQ(client->result(callback, soon).state, done);
-    EXPECT_EQ(client->group("g").done, 2);
+    EXPECT_EQ(client->job_group("g").done, 2);
 }
 
 TEST_P(WorkflowsOnLeases, a_group_that_was_cancelled_has_no_member_revived) {
-    const auto parent = push("bad"), member = push("m", {.after = {parent}, .group = "g"});
+    const auto parent = push("bad"), member = push("m", {.after = {parent}, .job_group = "g"});
     const auto other = push("o", {.after = {parent}});
     work_on_graphs();
     ASSERT_TRUE(becomes(member, JobState::dead));
-    admin().cancel_group("g");
+    admin().cancel_job_group("g");
     broken = false;
     admin().redrive({.ids = {parent}});
     EXPECT_TRUE(eventually([&] { return value_of(other) == "o(bad)"; }));
@@ -192,11 +192,11 @@ TEST_P(WorkflowsOnLeases, a_group_that_was_cancelled_has_no_member_revived) {
 TEST_P(WorkflowsOnLeases, a_group_loses_a_replaced_member_and_refuses_a_foreign_duplicate) {
     publisher->push_unique("plain", "x");
     expect_error(ErrorCode::invalid_config, "not a member", [&] {
-        return publisher->push_unique("plain", "x", {.push = {.group = "g"}});
+        return publisher->push_unique("plain", "x", {.push = {.job_group = "g"}});
     });
     for (const auto policy : {OnConflict::keep, OnConflict::keep, OnConflict::replace})
-        publisher->push_unique("k", "x", {.on_conflict = policy, .push = {.group = "g"}});
-    EXPECT_EQ(client->group_results("g").size(), 1U);
+        publisher->push_unique("k", "x", {.on_conflict = policy, .push = {.job_group = "g"}});
+    EXPECT_EQ(client->job_group_results("g").size(), 1U);
 }
 
 TEST_P(WorkflowsOnLeases, a_job_that_cannot_be_woken_holds_up_no_other) {
@@ -231,10 +231,10 @@ TEST_P(WorkflowsOnLeases, a_refused_push_stores_nothing) {
         expect_error(code, words, [&] { return push("x", with); });
     };
     for (const Id& unknown : {Id(2), plain, Id("7b")}) // the first is the id that the job would get
-        refuses(ErrorCode::not_found, "no result is kept", {.after = {unknown}, .group = "g"});
-    refuses(ErrorCode::not_found, "no job group", {.after_group = "g"});
-    refuses(ErrorCode::invalid_config, "is a member", {.after_group = "g", .group = "g"});
-    refuses(ErrorCode::invalid_config, "1 to 200 bytes", {.group = ""});
+        refuses(ErrorCode::not_found, "no result is kept", {.after = {unknown}, .job_group = "g"});
+    refuses(ErrorCode::not_found, "no job group", {.after_job_group = "g"});
+    refuses(ErrorCode::invalid_config, "is a member", {.after_job_group = "g", .job_group = "g"});
+    refuses(ErrorCode::invalid_config, "1 to 200 bytes", {.job_group = ""});
     refuses(ErrorCode::invalid_config, "100 years", {.keep_result = -1s});
     expect_error(ErrorCode::invalid_config, "limit", [&] {
         return client->send_event("e", std::string(max_value_bytes + 1, 'x'));
@@ -285,7 +285,7 @@ TEST_P(Workflows, a_hundred_parents_await_their_children_with_one_worker_and_one
             const auto child = flow.step("push", [&](Tx& tx) {
                 return publisher->push(tx, "c" + job, {.keep_result = 0s});
             });
-            return flow.await({child}).at(0).get();
+            return flow.wait_for_jobs({child}).at(0).get();
         },
         1);
     const auto results = results_of(ids);
@@ -412,9 +412,9 @@ TEST_P(WorkflowsOnLeases, a_drain_includes_the_dependents_of_a_redriven_parent) 
 // The job is a member of a group, so this also shows that a member delivered twice counts once.
 TEST_P(WorkflowsOnLeases, a_stale_worker_and_its_successor_continue_with_the_same_value) {
     std::atomic<int> stale_values = 0, callbacks = 0;
-    publisher->push_many({"plain", "writes"}, {.group = "g"});
-    const auto callback = push("callback", {.after_group = "g"});
-    client->close_group("g");
+    publisher->push_many({"plain", "writes"}, {.job_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"});
+    client->close_job_group("g");
     const auto handler = [&](Text job, const Delivery& delivery) {
         if (job == "callback") return ++callbacks;
         const auto value = Workflow(delivery).step("charge", [&](Tx& tx) {
@@ -454,7 +454,7 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
             "push", [&](Tx& tx) { return publisher->push(tx, "c", {.keep_result = 0s}); });
         flow.sleep("a month", 30 * 24h);
         for (const auto& parent : flow.parents()) seen += parent.get();
-        return seen += flow.await({child}).at(0).get();
+        return seen += flow.wait_for_jobs({child}).at(0).get();
     });
     const auto pass_days = [&](int days) {
         testing.wait_until_quiet(soon);
@@ -462,9 +462,9 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
         testing.wait_until_quiet(soon);
     };
     const auto unneeded = push("u");
-    push("m", {.group = "g"});
-    push("slow", {.after = {push("p")}, .after_group = "g"});
-    client->close_group("g");
+    push("m", {.job_group = "g"});
+    push("slow", {.after = {push("p")}, .after_job_group = "g"});
+    client->close_job_group("g");
     client->send_event("unheard");
     for (int week = 0; week < 4; ++week) pass_days(7);
     expect_error(ErrorCode::not_found, "expired", [&] { return client->result(unneeded); });
@@ -536,14 +536,14 @@ TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
 }
 
 TEST_P(WorkflowsOnLeases, a_member_that_is_replaced_after_a_failed_run_leaves_its_group) {
-    const UniqueOptions member{.on_conflict = OnConflict::replace, .push = {.group = "g"}};
+    const UniqueOptions member{.on_conflict = OnConflict::replace, .push = {.job_group = "g"}};
     publisher->push_unique("k", "old", member);
     work([&](Text job) { return job == "old" && gate.wait() ? retry_after(1h) : ack(); });
     ASSERT_TRUE(eventually_reported(Event::Kind::started));
     publisher->push_unique("k", "new", member);
-    client->close_group("g");
+    client->close_job_group("g");
     gate.open();
-    EXPECT_TRUE(client->group("g", soon).succeeded());
+    EXPECT_TRUE(client->job_group("g", soon).succeeded());
 }
 
 TEST_P(WorkflowsOnLeases, a_job_does_not_inherit_the_result_of_one_that_had_its_id) {
@@ -573,16 +573,17 @@ TEST_P(WorkflowsOnLeases, a_handler_cannot_make_its_job_look_cancelled_or_expire
 }
 
 TEST_P(WorkflowsOnLeases, reading_never_writes) {
-    const auto member = push("m", {.group = "g"});
-    client->close_group("g");
+    const auto member = push("m", {.job_group = "g"});
+    client->close_job_group("g");
     session().run("DELETE FROM jobs");
     EXPECT_EQ(client->result(member).state, deleted);
-    EXPECT_EQ(client->group("g", soon).failed, 1);
+    EXPECT_EQ(client->job_group("g", soon).failed, 1);
     EXPECT_EQ(rows("rowq_promises WHERE scope = 'job:1' AND state = 0"), 1);
 }
 
 TEST_P(WorkflowsOnLeases, a_member_succeeds_although_its_result_is_too_large) {
-    const auto member = publisher->push("m", {.group = "g"}), asked = push("a", {.group = "g"});
+    const auto member = publisher->push("m", {.job_group = "g"}),
+               asked = push("a", {.job_group = "g"});
     work([](Text) { return std::string(max_value_bytes + 1, 'x'); });
     EXPECT_EQ(client->result(asked, soon).state, dead);
     EXPECT_EQ(client->result(member, soon).state, done);
@@ -710,14 +711,14 @@ TEST_P(WorkflowsOnServers, a_parent_may_end_while_its_dependent_is_uncommitted) 
 }
 
 TEST_P(WorkflowsOnServers, a_group_is_not_complete_while_a_new_member_is_uncommitted) {
-    const auto first = push("first", {.delay = 1h, .group = "g"});
-    const auto callback = push("callback", {.after_group = "g"}),
+    const auto first = push("first", {.delay = 1h, .job_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"}),
                follower = push("f", {.after = {first}});
-    client->close_group("g");
+    client->close_job_group("g");
     const auto outsider = push("outsider");
     work([&](Text job, const Delivery& delivery, Tx& tx) {
         if (job == "outsider") {
-            publisher->push(tx, "late", {.group = "g"});
+            publisher->push(tx, "late", {.job_group = "g"});
             admin().retry_now({.ids = {first}});
             EXPECT_EQ(client->result(follower, soon).state, done);
             EXPECT_EQ(client->result(callback, 200ms).state, pending);
@@ -731,11 +732,11 @@ TEST_P(WorkflowsOnServers, idle_groups_cost_no_statement_each) {
     constexpr int groups = 200;
     std::vector<NewJob<std::string>> members, callbacks;
     for (int i = 0; i < groups; ++i) {
-        members.push_back({"bad", {.delay = i % 2 * 1h, .group = std::to_string(i)}});
-        callbacks.push_back({"c", {.after_group = std::to_string(i)}});
+        members.push_back({"bad", {.delay = i % 2 * 1h, .job_group = std::to_string(i)}});
+        callbacks.push_back({"c", {.after_job_group = std::to_string(i)}});
     }
     publisher->push_many(members);
-    for (int i = 0; i < groups; ++i) client->close_group(std::to_string(i));
+    for (int i = 0; i < groups; ++i) client->close_job_group(std::to_string(i));
     publisher->push_many(callbacks);
     work_on_graphs();
     ASSERT_TRUE(eventually([&] {

@@ -32,7 +32,7 @@ class Clients:
             return cursor.rowcount
 
         self.assertEqual([push("a"), push("b")], [1, 0])
-        self.assertEqual(self.rowq("worker", "push", "c", "--unique", EMAIL).stdout, "1 duplicate\n")
+        self.assertEqual(self.rowq("worker", "push", "c", "--unique-key", EMAIL).stdout, "1 duplicate\n")
         self.sql("UPDATE rowq_jobs SET locked_until = '2100-01-01 00:00:00.000000'")
         self.rowq("owner", "cancel", "1", "--timeout", "0s", check=False)
         self.assertEqual([push("d"), push("e")], [1, 0])

@@ -26,7 +26,7 @@ class Privileges:
         self.rowq("operator", "pause")
         self.rowq("operator", "resume")
         self.rowq("publisher", "push", "exit 1")
-        self.rowq("operator", "push", "sleep 600", "--unique", "key")
+        self.rowq("operator", "push", "sleep 600", "--unique-key", "key")
         worker = self.enterContext(subprocess.Popen(
             [support.ROWQ, "--db", self.urls["worker"], "work", "--exec", "sh", "--workers", "2",
              "--max-attempts", "1", "--grace", "0s", "--log-format", "json"],
@@ -51,12 +51,12 @@ class Privileges:
         self.assertNotIn("missing_privileges", report)
 
     def test_workflows_need_only_reading(self):
-        self.rowq("worker", "push", "parent", "--group", "g")
+        self.rowq("worker", "push", "parent", "--job-group", "g")
         self.rowq("worker", "push", "dependent", "--after", "1")
         self.rowq("operator", "cancel", "1")
-        self.assertEqual(self.rowq_json("viewer", "group", "ls")[0]["failed"], 1)
+        self.assertEqual(self.rowq_json("viewer", "job-group", "ls")[0]["failed"], 1)
         self.assertTrue(self.rowq_json("viewer", "show", "2")[0]["workflow"]["waits"][0]["failed"])
-        self.assert_refused("viewer", "group", "cancel", "g")
+        self.assert_refused("viewer", "job-group", "cancel", "g")
         self.sql(f"REVOKE SELECT ON rowq_promises FROM {self.name}_viewer")
         self.assertNotIn("workflow", self.rowq_json("viewer", "show", "2")[0])
         self.assertIn("cannot be read", self.rowq("viewer", "explain", "2").stdout)

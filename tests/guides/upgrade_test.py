@@ -3,7 +3,7 @@
 import os
 import subprocess
 import time
-from contextlib import closing
+from unittest import mock
 
 import support
 
@@ -18,7 +18,7 @@ class Upgrade:
             self.skipTest("this clone lacks the previous release")
         self.urls = {}
         self.create()
-        self.old("init")
+        self.old("init", "--with", "unique-keys")
 
     def old(self, *arguments, **options):
         return support.run(PREVIOUS, "--db", self.urls["owner"], *arguments, **options)
@@ -28,6 +28,10 @@ class Upgrade:
         self.enterContext(process)
         self.addCleanup(process.kill)
         return process
+
+    def upgrade(self):
+        for line in support.code_blocks(PAGE, "sh")[0].splitlines():
+            self.rowq("owner", *line.split()[1:])
 
     def test_old_and_new_workers_refuse_each_other(self):
         old = self.start(PREVIOUS, "work", "--exec", "cat")
@@ -42,28 +46,45 @@ class Upgrade:
         self.rowq("owner", *WORK)
 
     def test_jobs_unique_keys_limits_and_schedules_carry_over(self):
-        window = "--unique", "daily", "--unique-window", "1h"
+        window = "daily", "--unique-window", "1h"
         self.old("push", "plain")
         self.old("push", "unique", "--unique", "key")
-        self.old("push", "windowed", *window)
+        self.old("push", "windowed", "--unique", *window)
         self.old("limit", "--queue", "default", "--concurrency", "1")
         self.old("schedule", "add", "tick", "--every", "1s", "--queue", "ticks", "tock")
 
-        with closing(self.connect(self.urls["owner"])) as connection:
-            cursor = connection.cursor()
-            cursor.execute(*support.code_blocks(PAGE, "sql"))
-            self.assertEqual(cursor.fetchone()[0], 0)
-        for line in support.code_blocks(PAGE, "sh")[0].splitlines():
-            self.rowq("owner", *line.split()[1:])
+        self.upgrade()
 
         self.assertNotEqual(self.old(*WORK, check=False).returncode, 0)
         for _ in range(2):
-            self.rowq("owner", "push", "duplicate", *window)
-            self.rowq("owner", "push", "new", "--unique", "other")
+            self.rowq("owner", "push", "duplicate", "--unique-key", *window)
+            self.rowq("owner", "push", "duplicate", "--unique-key", "key")
+            self.rowq("owner", "push", "new", "--unique-key", "other")
         self.assertEqual([limit["concurrency"] for limit in self.rowq_json("owner", "limit")], [1])
         self.assertEqual(self.rowq("owner", *WORK, "--workers", "4").stdout.split(), ["plain", "unique", "windowed", "new"])
         ticks = self.start(support.ROWQ, "work", "--queue", "ticks", "--exec", "cat; echo; kill $PPID")
         self.assertIn("tock", ticks.communicate(timeout=support.TIMEOUT)[0])
+
+    def test_workflows_resume_where_they_were(self):
+        script = '"$ROWQ" step first -- echo "$RELEASE"; "$ROWQ" job wait-for-event go'
+        work = "work", "--exec", f"set -e; {script}"
+        member = self.old("push", "member", "--group", "g").stdout.strip()
+        self.old("group", "close", "g")
+        callback = self.old("push", "callback", "--after-group", "g", "--result").stdout.strip()
+        with mock.patch.dict(os.environ, ROWQ=PREVIOUS, RELEASE="old"):
+            old = self.start(PREVIOUS, *work)
+        deadline = time.monotonic() + support.TIMEOUT
+        while len(self.old("--json", "ls", "--state", "waiting").stdout.splitlines()) < 2:
+            self.assertLess(time.monotonic(), deadline)
+        old.terminate()
+        old.wait(support.TIMEOUT)
+
+        self.upgrade()
+        self.rowq("owner", "event", "send", "go", "done")
+        with mock.patch.dict(os.environ, RELEASE="new"):
+            self.rowq("owner", *work, "--drain")
+        self.assertEqual(self.rowq("owner", "result", member).stdout.split(), ["old", "done"])
+        self.assertEqual(self.rowq("owner", "result", callback).stdout.split(), ["new", "done"])
 
 
 class Sqlite(Upgrade, support.Sqlite):

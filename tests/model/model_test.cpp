@@ -184,7 +184,7 @@ private:
         job.id = std::get<std::int64_t>(result.id);
         job.result = result.outcome;
         if (options.group) job_groups_.back().insert(job.id);
-        if (options.after_group) client_.close_group(*options.after_group);
+        if (options.after_job_group) client_.close_job_group(*options.after_job_group);
         constexpr std::array policies{" keep", " replace", " follow"};
         note(fmt::format(
             "push job {} ({} {} priority {}{}) {}{}: id {} {}", payload, job.queue, job.key,
@@ -208,7 +208,7 @@ private:
             options.after = {earlier.id};
         } else if (choice < 40 && !is_unique && !job_groups_.back().empty()) {
             job.parents = job_groups_.back();
-            options.after_group = group;
+            options.after_job_group = group;
             job_groups_.emplace_back();
         } else if (
             choice < 55 && !is_unique && earlier.unique_key.empty() &&
@@ -218,7 +218,7 @@ private:
         job.delayed |= !job.parents.empty();
         job.dies_with_parents = random_.percent(50) && !job.parents.empty() && !is_unique;
         options.run_anyway = !job.parents.empty() && !job.dies_with_parents;
-        if (random_.percent(30) && !is_unique && !options.after_group) options.group = group;
+        if (random_.percent(30) && !is_unique && !options.after_job_group) options.group = group;
         if (random_.percent(20) && !is_unique)
             options.expires = job.expires = 50ms + 1ms * random_.below(400);
         note(fmt::format(
@@ -234,7 +234,7 @@ private:
             job_with(std::stoll(row[0].substr(4))).stored_result =
                 static_cast<ResultState>(std::stoi(row[1]));
         for (std::size_t i = 0; i + 1 < job_groups_.size(); ++i) {
-            const auto group = client_.group(std::to_string(i + 1));
+            const auto group = client_.job_group(std::to_string(i + 1));
             const auto done = std::ranges::count_if(job_groups_[i], [&](std::int64_t id) {
                 return job_with(id).stored_result == ResultState::done;
             });

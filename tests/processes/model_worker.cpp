@@ -170,7 +170,7 @@ private:
         if (scenario_.has_workflows && scenario_.driver != Driver::batch && std::stoi(job) % 4 == 0)
             Workflow(delivery).sleep("nap", short_delay);
         if (const auto mark = job.find('@'); mark != std::string::npos)
-            static_cast<void>(Workflow(delivery).await({job.substr(mark + 1)}));
+            static_cast<void>(Workflow(delivery).wait_for_jobs({job.substr(mark + 1)}));
         return false;
     } catch (...) {
         return true;

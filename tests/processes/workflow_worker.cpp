@@ -58,15 +58,15 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
         const auto ids = flow.step("push", [&](Tx& tx) {
             auto pushed = publisher.push_many(
                 tx, {step + "a .", step + "b .s"},
-                {.keep_result = 0s, .group = as_group ? std::optional(step) : std::nullopt});
-            if (as_group) client.close_group(tx, step);
+                {.keep_result = 0s, .job_group = as_group ? std::optional(step) : std::nullopt});
+            if (as_group) client.close_job_group(tx, step);
             return pushed;
         });
         if (step == fatal) std::raise(SIGKILL);
-        if (as_group) flow.await_group(step);
+        if (as_group) flow.wait_for_job_group(step);
         record_seen(
             flow, step, {step + "a", step + "b"},
-            as_group ? client.group_results(step) : flow.await(ids));
+            as_group ? client.job_group_results(step) : flow.wait_for_jobs(ids));
     };
     const auto handler = [&](const std::string& payload, const Delivery& delivery, Tx& with_ack) {
         std::istringstream words(payload);

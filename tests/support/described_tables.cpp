@@ -93,7 +93,7 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
                 detail::Access::description(
                     describe(strategy, {.processed_at = true, .fifo = true})),
                 "failed");
-    if (strategy != ClaimStrategy::advisory) tables.back().table.read_all_groups();
+    if (strategy != ClaimStrategy::advisory) tables.back().table.read_all_fifo_groups();
     if (strategy == ClaimStrategy::row_lock)
         add("isolated",
             detail::Access::description(describe(strategy, {.isolation = Isolation::serializable})),

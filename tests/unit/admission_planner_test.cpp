@@ -59,7 +59,7 @@ public:
     }
     [[nodiscard]] bool settles_at_once() const {
         return std::ranges::any_of(
-            processes_, [&](auto& one) { return one.planner.terms(now_).settles_at_once; });
+            processes_, [&](auto& one) { return one.planner.restrictions(now_).settles_at_once; });
     }
 
     double starts = 0;

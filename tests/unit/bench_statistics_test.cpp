@@ -38,12 +38,12 @@ TEST(BenchStatistics, large_payloads_lower_the_number_of_jobs) {
     EXPECT_EQ(jobs_within(500, 2'000'000, 1'000'000), 1U);
 }
 
-TEST(BenchPayloads, carry_the_latest_stamp_and_keep_their_size) {
+TEST(BenchPayloads, carry_the_latest_time_and_keep_their_size) {
     using Time = std::chrono::steady_clock::time_point;
     auto payload = random_payload(min_payload_size);
-    stamp(payload, Time::max());
+    write_push_time(payload, Time::max());
     EXPECT_EQ(age_of(payload, Time::max()).count(), 0);
-    stamp(payload, Time(std::chrono::seconds(1)));
+    write_push_time(payload, Time(std::chrono::seconds(1)));
     EXPECT_EQ(age_of(payload, Time(std::chrono::seconds(3))).count(), 2);
     EXPECT_EQ(payload.size(), min_payload_size);
 }

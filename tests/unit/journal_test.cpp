@@ -193,7 +193,7 @@ TEST(StepRecord, without_an_incarnation_may_belong_to_any_job) {
 class RunBranches : public testing::Test {
 protected:
     Branches branches;
-    const Branches::Waits for_event{{.scope = "event:go"}};
+    const Branches::Waits for_event{{.owner = "event:go"}};
 };
 
 TEST_F(RunBranches, stay_awake_for_a_running_step) {
@@ -245,10 +245,10 @@ TEST_F(RunBranches, tell_a_late_call_from_a_reaction_to_the_suspension) {
 
 TEST_F(RunBranches, suspend_until_the_first_of_them_can_go_on) {
     const std::vector<Branches::Waits> wanted{
-        {{.scope = "job:ended"}, {.scope = "job:pending"}},
-        {{.scope = "sleep:nap", .until = Timestamp(2s)}},
-        {{.scope = "sleep:nap", .until = Timestamp(1s)}},
-        {{.scope = "sleep:nap", .until = Timestamp(3s)}}};
+        {{.owner = "job:ended"}, {.owner = "job:pending"}},
+        {{.owner = "sleep:nap", .until = Timestamp(2s)}},
+        {{.owner = "sleep:nap", .until = Timestamp(1s)}},
+        {{.owner = "sleep:nap", .until = Timestamp(3s)}}};
     std::vector<std::future<void>> calls(wanted.size());
     for (std::size_t i = 0; i < calls.size(); ++i) branches.begin_call({});
     for (std::size_t i = 0; i < calls.size(); ++i)
@@ -298,9 +298,9 @@ TEST(WaitVerdict, depends_on_the_relation_and_the_outcomes) {
         {"job:done", {.state = ResultState::done}},
         {"job:dead", {.state = ResultState::dead}},
         {"job:pending", {}}};
-    const auto verdict = [&](Wait::Relation relation, std::initializer_list<const char*> scopes) {
+    const auto verdict = [&](Wait::Relation relation, std::initializer_list<const char*> owners) {
         std::vector<Wait> all;
-        for (const auto* one : scopes) all.push_back({.scope = one, .relation = relation});
+        for (const auto* one : owners) all.push_back({.owner = one, .relation = relation});
         return judge(all, outcomes, {}).kind;
     };
     EXPECT_EQ(verdict(after, {"job:pending", "job:done"}), waits);

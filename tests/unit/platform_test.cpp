@@ -60,7 +60,7 @@ TEST(Platform, a_flag_that_was_set_very_often_is_cleared_by_one_call) {
 
 TEST(Platform, a_shutdown_deadline_can_be_moved_forward_during_a_wait) {
     const SocketPair silent;
-    const detail::db::ShutdownTimer timer;
+    const detail::db::ShutdownDeadline timer;
     timer.set(Steady::now() + 1h);
     auto wait = std::async(std::launch::async, [&] {
         return wait_for(silent.ours.get(), POLLIN, deadline_after(40s, timer));
@@ -73,7 +73,7 @@ TEST(Platform, a_shutdown_deadline_can_be_moved_forward_during_a_wait) {
 
 TEST(Platform, a_reply_that_has_arrived_is_read_after_the_shutdown_deadline) {
     const SocketPair sockets;
-    const detail::db::ShutdownTimer timer;
+    const detail::db::ShutdownDeadline timer;
     timer.set(Steady::now());
     ASSERT_EQ(::write(sockets.theirs.get(), "x", 1), 1);
     EXPECT_EQ(wait_for(sockets.ours.get(), POLLIN, deadline_after(40s, timer)), POLLIN);

@@ -154,9 +154,9 @@ TEST(PollPacer, AWakeUpEndsTheWait) {
 
 TEST(PollPacer, AWakeUpDuringAClaimIsRemembered) {
     PollPacer pacer(1h, 1);
-    const auto ticket = pacer.epoch();
+    const auto epoch = pacer.epoch();
     pacer.wake();
-    pacer.claim_was_short(start, ticket, 0);
+    pacer.claim_was_short(start, epoch, 0);
     EXPECT_TRUE(may_claim(pacer, start, 0))
         << "the row that woke us may have come after the claim looked";
     pacer.claim_was_short(start, pacer.epoch(), 0);

@@ -201,8 +201,8 @@ TEST_F(SchedulerTest, a_late_turn_waits_for_the_jobs_that_have_started_meanwhile
 TEST_F(SchedulerTest, isolates_a_suspect_again_after_a_long_pause) {
     start(3);
     for (int pauses = 0; pauses < 5; ++pauses, now += 5min) {
-        scheduler->set_terms({.open = false});
-        scheduler->set_terms({});
+        scheduler->set_restrictions({.open = false});
+        scheduler->set_restrictions({});
         claim({{2, true, 99}});
         EXPECT_EQ(perform_releases(), 1U);
         EXPECT_TRUE(scheduler->isolating(now));
@@ -298,20 +298,20 @@ TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_afte
     EXPECT_EQ(perform_releases(), 0U);
 }
 
-TEST_F(SchedulerTest, new_terms_release_waiting_jobs_only_if_their_version_differs) {
+TEST_F(SchedulerTest, new_restrictions_release_waiting_jobs_only_if_their_version_differs) {
     start(25);
     claim({{}, {}});
-    scheduler->set_terms({.settles_at_once = true});
+    scheduler->set_restrictions({.settles_at_once = true});
     EXPECT_EQ(perform_releases(), 0U);
-    scheduler->set_terms({.version = 1});
+    scheduler->set_restrictions({.version = 1});
     EXPECT_EQ(perform_releases(), 2U);
 }
 
 TEST_F(SchedulerTest, a_prefetched_job_is_released_instead_of_starting_late) {
     start(25);
-    scheduler->set_terms({.max_wait = 50ms});
+    scheduler->set_restrictions({.max_wait = 50ms});
     claim({{}, {}, {}});
-    scheduler->set_terms({.prefetch = admission::Terms::Prefetch::none});
+    scheduler->set_restrictions({.prefetch = admission::Restrictions::Prefetch::none});
     now += 1s; // the first two were claimed for free workers, and have no deadline
     const auto first = run(), second = run();
     finish(first);
@@ -321,12 +321,12 @@ TEST_F(SchedulerTest, a_prefetched_job_is_released_instead_of_starting_late) {
 TEST_F(SchedulerTest, a_pause_releases_waiting_jobs_and_those_of_a_claim_in_progress) {
     start(25);
     claim({{}, {}});
-    scheduler->set_terms({.open = false});
+    scheduler->set_restrictions({.open = false});
     EXPECT_EQ(perform_releases(), 2U);
     EXPECT_EQ(std::get<Scheduler::Wait>(scheduler->next(now)).until, Scheduler::Time::max());
-    scheduler->set_terms({});
+    scheduler->set_restrictions({});
     const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
-    scheduler->set_terms({.open = false});
+    scheduler->set_restrictions({.open = false});
     deliver(request, {{}});
     EXPECT_EQ(perform_releases(), 1U);
 }

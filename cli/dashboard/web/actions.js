@@ -89,14 +89,14 @@ export function cancelWithChildrenButton(info, id, { graph }) {
     return graph?.edges.some(isUnfinishedChild) && actionButton(info, 'Cancel with children', action);
 }
 
-export function removeFromGroupButton(info, id, { group, result }) {
+export function removeFromGroupButton(info, id, { job_group: group, result }) {
     const action = async () => {
         const content = [
             facts([['id', h('span.mono', id)], ['group', h('span.name', group.name)]]),
             h('p', 'The group can then succeed without this job. This cannot be undone.'),
         ];
         if (!(await confirm('Remove job from its group?', content, 'Remove job', 'danger'))) return;
-        await post('group/remove', { name: group.name, id });
+        await post('job-group/remove', { name: group.name, id });
         toast('The job has left its group.');
     };
     return group && result.state !== 'done' && actionButton(info, 'Remove from group', action);
@@ -127,7 +127,7 @@ export function cancelGroupButton(info, { name, pending, complete }) {
                 'to it. Only its completion callbacks run. This cannot be undone.'),
         ];
         if (!(await confirm('Cancel group?', content, 'Cancel group', 'danger'))) return;
-        toastCancelled(await post('group/cancel', { name }));
+        toastCancelled(await post('job-group/cancel', { name }));
     };
     return !complete &&
         actionButton(info, 'Cancel', action, { name: `Cancel group ${name}`, kind: 'danger' });
@@ -200,11 +200,11 @@ const stopMessages = {
 };
 
 /** The actions that the job's state allows. */
-export function jobButtons(info, { id, state, wait_mark_column: isParked }) {
+export function jobButtons(info, { id, state, wait_mark_column: isWaiting }) {
     const makeDue = (operation) => async () => {
         const { count } = await post(`jobs/${operation}`, { filter: { ids: [id] } });
         if (count === 0) toast(nothingChanged, 'warning');
-        else toast(isParked ? 'The job waits again.' : 'The job is due now.');
+        else toast(isWaiting ? 'The job waits again.' : 'The job is due now.');
     };
     const stop = (operation, effect) => async () => {
         const label = `${operations[operation].verb} job`;

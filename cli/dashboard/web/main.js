@@ -12,8 +12,8 @@ import { listenForShortcuts } from './keyboard.js';
 import { currentPage, interceptLinks, navigate } from './navigation.js';
 import * as doctor from './pages/doctor.js';
 import * as errors from './pages/errors.js';
-import * as group from './pages/group.js';
-import * as groups from './pages/groups.js';
+import * as jobGroup from './pages/job_group.js';
+import * as jobGroups from './pages/job_groups.js';
 import * as history from './pages/history.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
@@ -25,7 +25,8 @@ import { showProgress } from './search.js';
 import { centreGraph } from './workflow.js';
 
 const pages =
-    { '': queues, jobs, job, history, kind, groups, group, errors, schedules, workers, doctor };
+    { '': queues, jobs, job, history, kind, 'job-groups': jobGroups, 'job-group': jobGroup,
+        errors, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 
@@ -144,7 +145,7 @@ function showStatus(failed) {
 }
 
 function openPage() {
-    const sections = { '': './', job: 'jobs', group: 'groups', kind: 'history' };
+    const sections = { '': './', job: 'jobs', 'job-group': 'job-groups', kind: 'history' };
     const section = sections[currentPage()] ?? currentPage();
     for (const link of document.querySelectorAll('.top-bar nav a')) {
         link.setAttribute('aria-current', link.getAttribute('href') === section && 'page');

@@ -1,6 +1,7 @@
 // Keeps the whole state of a page in its URL, so that every view can be linked to.
 
-const pageNames = ['', 'jobs', 'job', 'history', 'kind', 'groups', 'group', 'errors', 'schedules',
+const pageNames = ['', 'jobs', 'job', 'history', 'kind', 'job-groups', 'job-group', 'errors',
+    'schedules',
     'workers', 'doctor'];
 const folderOf = (path) => path.slice(0, path.lastIndexOf('/') + 1);
 const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);

@@ -68,11 +68,11 @@ function arrow(from, to, relation) {
 const membersOf = ({ pending, done, failed }) => pending + done + failed;
 const endedText = (group) => `${number(group.done + group.failed)} of ${number(membersOf(group))}`;
 
-function nodeBox({ type, name, state, kind, group }, isCurrent) {
-    const href = { job: url('job', { id: name }), group: url('group', { name }) }[type];
+function nodeBox({ type, name, state, kind, job_group: group }, isCurrent) {
+    const href = { job: url('job', { id: name }), job_group: url('job-group', { name }) }[type];
     const attributes = { href, title: name, 'data-tone': state, 'aria-current': isCurrent && 'true' };
     return h(href ? 'a.node' : 'div.node', attributes,
-        h('div.one-line', h('span.muted', type), ' ', h('b.name', name)),
+        h('div.one-line', h('span.muted', type.replace('_', ' ')), ' ', h('b.name', name)),
         h('div.one-line.note', stateBadge(state), ' ', group ? endedText(group) : kind));
 }
 
@@ -135,7 +135,7 @@ export const progressCard = ({ progress }) =>
             percent(progress.fraction)),
         progress.message !== '' && h('p.name', progress.message));
 
-export const groupLink = ({ name }) => h('a.name', { href: url('group', { name }) }, name);
+export const groupLink = ({ name }) => h('a.name', { href: url('job-group', { name }) }, name);
 
 /** A bar with the shares of the members that are done and that have failed. */
 export function groupProgress(group) {
@@ -150,8 +150,8 @@ export function groupProgress(group) {
 
 export const groupCounts = [['pending', 'Pending'], ['done', 'Done'], ['failed', 'Failed']];
 
-export const groupCard = ({ group }, button) =>
-    group && card('Group',
+export const groupCard = ({ job_group: group }, button) =>
+    group && card('Job group',
         h('p.byline', groupLink(group), stateBadge(group.state)),
         groupProgress(group),
         facts(groupCounts.map(([name, title]) => [title, number(group[name])])),

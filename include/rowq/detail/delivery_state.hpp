@@ -25,9 +25,9 @@ struct Content {
     bool lease_expired = false;           // the claim took over an expired lease
     bool attempt_uncounted = false;       // the claim counted no attempt, so the job must not run
     bool not_fetched = false;             // the custom fetch query returned no row
-    std::uint8_t shard = 0;               // the value of the bucket column, if there is one
+    std::uint8_t shard = 0;               // the value of the shard column, if there is one
     std::optional<Timestamp> due_at = {}; // due_at, or else created_at
-    std::string stamp = {};               // tells the job from a later one with the same id
+    std::string incarnation = {};         // tells the job from a later one with the same id
     std::string queue;
     std::string kind = {};
     std::optional<std::string> partition_key; // as text

@@ -123,5 +123,5 @@ class TemporaryConnector(Connector):
 
 def _with_lasting_result(job: NewJob[Any]) -> NewJob[Any]:
     """Skipping a long delay would make results expire."""
-    is_kept = job.options.get("keep_result") or job.options.get("group")
+    is_kept = job.options.get("keep_result") or job.options.get("job_group")
     return job.using(keep_result=MAX_DURATION) if is_kept else job

@@ -22,7 +22,7 @@ using claim::ClaimResult;
 namespace {
 
 bool reads_every_queue(const TableSpec& table) {
-    return table.all_groups() && !table.ordered_by_key();
+    return table.all_fifo_groups() && !table.ordered_by_key();
 }
 
 Planner::Config planner_config(const claim::Queue& queue, const Admission::Options& options) {
@@ -50,10 +50,10 @@ ClaimRequest request_for(
     for (const auto& name : plan.excluded) {
         if (is_text_id(name)) names.emplace_back(name); // others would make the statement fail
     }
-    if (queue.table.all_groups())
-        request.scope.excluded_groups = std::move(names);
+    if (queue.table.all_fifo_groups())
+        request.filter.excluded_fifo_groups = std::move(names);
     else if (!names.empty())
-        request.scope.excluded_keys = queue.dialect.list_of(names);
+        request.filter.excluded_keys = queue.dialect.list_of(names);
     return request;
 }
 
@@ -120,7 +120,7 @@ private:
         const IoTurn turn(owner_.searches_, lock_);
         take_turns(); // another claim may have searched in the meantime
         if (!wants_jobs() || knows_all_keys()) return;
-        auto found = unlocked(lock_, [&] { return due_keys_.at_front(request_.scope); });
+        auto found = unlocked(lock_, [&] { return due_keys_.at_front(request_.filter); });
         searched_all_ = found.is_last;
         add(std::move(found));
         if (searched_all_) return take_turns();
@@ -137,7 +137,7 @@ private:
 
     [[nodiscard]] DueKeys::Found next_keys(std::size_t count) {
         const auto known = planner_.known_keys(plan_);
-        return unlocked(lock_, [&] { return due_keys_.next(request_.scope, count, known); });
+        return unlocked(lock_, [&] { return due_keys_.next(request_.filter, count, known); });
     }
     void add(DueKeys::Found found) {
         planner_.add_keys(plan_, std::move(found), searched_all_, Time::clock::now());
@@ -247,12 +247,12 @@ Admission::Result Admission::admit(
     return result;
 }
 
-bool Admission::has_due_jobs(Lock& lock, const claim::Scope& scope) {
+bool Admission::has_due_jobs(Lock& lock, const claim::Filter& filter) {
     const Time now = Time::clock::now();
     if (planner_.knows_of_due_jobs(now)) return true;
     const bool found = unlocked(lock, [&] {
-        if (shards_) return shards_->has_due_jobs(scope);
-        auto inputs = queue_.inputs(scope);
+        if (shards_) return shards_->has_due_jobs(filter);
+        auto inputs = queue_.inputs(filter);
         inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
         const auto due = claim::retry_on_schema_change(queue_, [&] {
             const std::array calls{query::bind(queue_.plan.inspection.due_queues, inputs)};
@@ -265,10 +265,10 @@ bool Admission::has_due_jobs(Lock& lock, const claim::Scope& scope) {
 }
 
 ClaimResult Admission::claim_jobs(ClaimPlan& plan, const Request& request) {
-    const auto claim_in_scope = [&](const ClaimRequest& part) {
+    const auto claim_in_filter = [&](const ClaimRequest& part) {
         if (queue_.plan.custom.claim) return custom_claim_.claim(part);
         if (!plan.takes_turns) return strategy_.claim(part);
-        strategy_.recover_expired_jobs(part.scope);
+        strategy_.recover_expired_jobs(part.filter);
         plan.exhausted.clear(); // a key may have had no jobs because it is in another shard
         return KeyTurns(*this, plan, part).claim();
     };
@@ -276,7 +276,7 @@ ClaimResult Admission::claim_jobs(ClaimPlan& plan, const Request& request) {
     queue_.schema->poll_missing_indexes(queue_);
     const auto whole = request_for(queue_, plan, request);
     auto claimed = claim::retry_on_schema_change(queue_, [&] {
-        return shards_ ? shards_->claim(whole, claim_in_scope) : claim_in_scope(whole);
+        return shards_ ? shards_->claim(whole, claim_in_filter) : claim_in_filter(whole);
     });
     load_jobs(claimed);
     return claimed;
@@ -301,9 +301,9 @@ void Admission::wake() {
     planner_.wake();
 }
 
-Terms Admission::terms(Time now) const {
+Restrictions Admission::restrictions(Time now) const {
     const Lock lock(mutex_);
-    return planner_.terms(now);
+    return planner_.restrictions(now);
 }
 
 void Admission::adopt(const Content& job, const claim::Cancellation& signal) {

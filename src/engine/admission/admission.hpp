@@ -46,13 +46,14 @@ public:
         std::stop_token stop = {};
         int suspect_threshold = 0; // see ClaimRequest
         Exclusions exclusions = {};
-        std::chrono::microseconds max_wait = {}; // Terms::max_wait, if the jobs may have to wait
+        std::chrono::microseconds max_wait =
+            {}; // Restrictions::max_wait, if the jobs may have to wait
     };
 
     // Pass each job in `rows` to finish() when it is done. A result that a limit kept short says
     // when to claim again. Throws Error, and then holds nothing.
     [[nodiscard]] Result claim(const Request& request);
-    // See Claims::settle_and_claim(). Call it only while Terms::chains_claims.
+    // See Claims::settle_and_claim(). Call it only while Restrictions::chains_claims.
     [[nodiscard]] std::optional<Result> settle_and_claim(
         claim::FinishedJob finished, const Request& request);
     // Frees the job's slots. `unstarted`: its handler was not and will not be called.
@@ -60,7 +61,7 @@ public:
         const Content& job, const claim::Cancellation& signal, bool unstarted, Time now) noexcept;
 
     // The scheduler must follow these from now on. They may change with each claim and each set_*().
-    [[nodiscard]] Terms terms(Time now) const;
+    [[nodiscard]] Restrictions restrictions(Time now) const;
 
     // Call when a job may have been added or returned to the queue.
     void wake();
@@ -86,7 +87,7 @@ private:
     // These need `mutex_`, and release it while they do I/O.
     [[nodiscard]] Result admit(
         Lock& lock, ClaimPlan& plan, const Request& request, claim::ClaimResult claimed);
-    [[nodiscard]] bool has_due_jobs(Lock& lock, const claim::Scope& scope);
+    [[nodiscard]] bool has_due_jobs(Lock& lock, const claim::Filter& filter);
 
     // These must be called without `mutex_`.
     [[nodiscard]] claim::ClaimResult claim_jobs(ClaimPlan& plan, const Request& request);

@@ -23,12 +23,13 @@ Admission::Result BatchWait::claim(Admission& admission, const Admission::Reques
 }
 
 // Returns when the next batch should start, or Time::max() if no job is due.
-BatchWait::Time BatchWait::poll_start_time(const claim::Scope& scope, std::size_t batch_size) try {
+BatchWait::Time BatchWait::poll_start_time(
+    const claim::Filter& filter, std::size_t batch_size) try {
     // The count needs the whole table. If a part is out of reach, the other jobs run at once.
     if (!queue_.shards->all_answer()) return {};
     const auto& statement = queue_.plan.due_ids.value();
     const std::size_t limit = batch_size + in_flight_.size();
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     inputs.limit = static_cast<std::int64_t>(limit);
     auto due = queue_.gate->run([&] {
         const std::array calls{query::bind(statement, inputs)};

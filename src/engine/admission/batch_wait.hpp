@@ -30,7 +30,7 @@ public:
 private:
     using Time = std::chrono::steady_clock::time_point;
 
-    [[nodiscard]] Time poll_start_time(const claim::Scope& scope, std::size_t batch_size);
+    [[nodiscard]] Time poll_start_time(const claim::Filter& filter, std::size_t batch_size);
 
     const claim::Queue& queue_;
     std::chrono::milliseconds max_wait_;

@@ -57,7 +57,7 @@ db::Result CustomClaim::run_query(std::size_t limit, const claim::ClaimRequest& 
     const auto connection = pool != nullptr ? pool->acquire_spare(acquire_mutex_, request.stop)
                                             : db::PooledConnection();
     const auto& statement = queue_.plan.custom.claim.value();
-    auto inputs = queue_.inputs(request.scope);
+    auto inputs = queue_.inputs(request.filter);
     inputs.limit = static_cast<std::int64_t>(limit);
     if (!connection) return query::fetch(queue_.database, statement, inputs);
     std::vector<db::Call> calls;
@@ -70,7 +70,7 @@ db::Result CustomClaim::run_query(std::size_t limit, const claim::ClaimRequest& 
 
 // The statements take the first available ids, but may return the jobs in another order.
 claim::ClaimResult CustomClaim::claim_among(std::span<const Id> ids, claim::ClaimRequest request) {
-    request.scope.chosen_ids = queue_.dialect.list_of(ids);
+    request.filter.chosen_ids = queue_.dialect.list_of(ids);
     auto claimed = strategy_.claim(request);
     std::map<Id, std::size_t> ranks;
     for (const auto& id : ids) ranks.emplace(id, ranks.size());

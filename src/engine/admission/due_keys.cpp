@@ -8,11 +8,11 @@
 
 namespace rowq::detail::admission {
 
-DueKeys::Found DueKeys::at_front(const claim::Scope& scope) const {
+DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
     constexpr std::size_t max_jobs = 100;
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     inputs.limit = max_jobs;
-    auto results = read(scope.shard, std::array{query::bind(plan_.front, inputs)});
+    auto results = read(filter.shard, std::array{query::bind(plan_.front, inputs)});
     Found found{{}, results.front().rows() < max_jobs};
     for (Value& key : results.front().values) {
         if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
@@ -29,9 +29,9 @@ std::size_t DueKeys::pace() const {
 
 // On MySQL a page is a number of rows, which may all have one key. So this reads several pages.
 DueKeys::Found DueKeys::next(
-    const claim::Scope& scope, std::size_t count, std::span<const Value> known) {
+    const claim::Filter& filter, std::size_t count, std::span<const Value> known) {
     constexpr int max_pages = 4;
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     std::vector<Id> skipped;
     for (const Value& key : known) {
         if (auto id = as_id(key); id && plan_.key_is_due && !std::holds_alternative<Bytes>(key))

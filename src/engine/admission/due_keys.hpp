@@ -29,13 +29,13 @@ public:
 
     // Reads the keys of the first due jobs of the queue. If few jobs are due, that finds all keys
     // in one statement, however many other keys have delayed jobs.
-    [[nodiscard]] Found at_front(const claim::Scope& scope) const;
+    [[nodiscard]] Found at_front(const claim::Filter& filter) const;
 
     // Examines about `count` keys in the order of the key index, starting where the previous call
     // ended. After the last key, the next call starts again at the first. It may leave out the
     // keys that are `known`.
     [[nodiscard]] Found next(
-        const claim::Scope& scope, std::size_t count, std::span<const Value> known = {});
+        const claim::Filter& filter, std::size_t count, std::span<const Value> known = {});
     // The `count` with which a search beside other work covers 5,000 keys a second. It depends on
     // the time since the last step, so that slow handlers do not slow the search.
     [[nodiscard]] std::size_t pace() const;

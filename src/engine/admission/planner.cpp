@@ -34,10 +34,10 @@ void interleave(const Planner::Shares& shares, std::size_t size, claim::ClaimRes
 } // namespace
 
 bool Planner::set_pauses(bool paused, const Names& groups) {
-    if (paused == paused_ && groups == paused_groups_) return false;
-    if (!std::ranges::includes(paused_groups_, groups) || (paused && !paused_)) ++version_;
+    if (paused == paused_ && groups == paused_fifo_groups_) return false;
+    if (!std::ranges::includes(paused_fifo_groups_, groups) || (paused && !paused_)) ++version_;
     paused_ = paused;
-    paused_groups_ = groups;
+    paused_fifo_groups_ = groups;
     return true;
 }
 
@@ -52,25 +52,25 @@ bool Planner::set_limits(const Limits& limits) {
     return true;
 }
 
-Terms Planner::terms(Time now) const {
-    using Prefetch = Terms::Prefetch;
-    Terms terms{.open = !paused_ && !suspended_, .version = version_};
+Restrictions Planner::restrictions(Time now) const {
+    using Prefetch = Restrictions::Prefetch;
+    Restrictions restrictions{.open = !paused_ && !suspended_, .version = version_};
     // A new key cannot overtake prefetched jobs, and those also occupy slots.
-    if (config_.fair || limits_) terms.prefetch = Prefetch::minimal;
-    terms.chains_claims = terms.prefetch == Prefetch::full && !config_.sharded;
-    if (!limits_) return terms;
+    if (config_.fair || limits_) restrictions.prefetch = Prefetch::minimal;
+    restrictions.chains_claims = restrictions.prefetch == Prefetch::full && !config_.sharded;
+    if (!limits_) return restrictions;
 
     auto wait = max_wait_in_slot;
     for (const auto& limit : limits_->all) {
         if (limit.rate) wait = std::min(wait, TokenBucket::max_lead(*limit.rate));
     }
-    terms.max_wait = wait;
-    terms.settles_at_once = now < slots_reached_until_;
-    if (now < reached_until_ || wait.count() == 0) terms.prefetch = Prefetch::none;
+    restrictions.max_wait = wait;
+    restrictions.settles_at_once = now < slots_reached_until_;
+    if (now < reached_until_ || wait.count() == 0) restrictions.prefetch = Prefetch::none;
     // Each rejected job costs a release. Doubling bounds those at two for each job that starts.
     if (config_.may_overclaim && (config_.reads_every_queue || limit_per_key(limits_) != nullptr))
-        terms.max_claim = std::max<std::size_t>(2 * last_admitted_, 1);
-    return terms;
+        restrictions.max_claim = std::max<std::size_t>(2 * last_admitted_, 1);
+    return restrictions;
 }
 
 ClaimPlan Planner::begin(std::size_t jobs, Time now) {
@@ -78,7 +78,7 @@ ClaimPlan Planner::begin(std::size_t jobs, Time now) {
         .size = jobs,
         .limits = limits_,
         .takes_turns = config_.can_name_keys && (config_.fair || limit_per_key(limits_) != nullptr),
-        .excluded = paused_groups_,
+        .excluded = paused_fifo_groups_,
         .wake_ups = wake_ups_};
     if (!limits_) return plan;
     if (limits_->stop_all()) throw Error(ErrorCode::invalid_config, limits_->problem);
@@ -224,7 +224,7 @@ Admitted Planner::admit(ClaimPlan& plan, claim::ClaimResult claimed, Time now) {
         const auto accounts = accounts_of(plan, job->content);
         admitted =
             !excluded && !follows_rejected && book_.charge(*job->signal, accounts, plan.allowance);
-        result.evaded_scope |= excluded || (!admitted && plan.takes_turns);
+        result.evaded_filter |= excluded || (!admitted && plan.takes_turns);
         if (admitted)
             result.rows.push_back(std::move(job));
         else

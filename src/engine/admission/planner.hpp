@@ -3,7 +3,7 @@
 
 #include "engine/admission/due_keys.hpp"
 #include "engine/admission/limit_book.hpp"
-#include "engine/admission/terms.hpp"
+#include "engine/admission/restrictions.hpp"
 #include "engine/admission/turn_order.hpp"
 
 #include <map>
@@ -56,7 +56,7 @@ struct Admitted : claim::ClaimResult {
     std::vector<std::unique_ptr<claim::ClaimedJob>> rejected = {};
     // Whether the claim should have left one of them out, but the database spells its key or
     // group differently. The caller must then exclude them by id for a while.
-    bool evaded_scope = false;
+    bool evaded_filter = false;
 };
 
 // Pauses, limits and fairness all shape the same claim. Its steps are:
@@ -81,7 +81,7 @@ public:
     using Shares = std::vector<claim::KeyShare>;
 
     // While a limit holds jobs back, a claim follows at least this often. The limit counts as reached
-    // for as long, so that the terms do not change with each claim.
+    // for as long, so that the restrictions do not change with each claim.
     static constexpr std::chrono::milliseconds recheck_interval{1'000};
 
     struct Config {
@@ -109,7 +109,7 @@ public:
     void wake() noexcept { ++wake_ups_; } // a job may have become due
     [[nodiscard]] bool paused() const noexcept { return paused_; }
     [[nodiscard]] bool limited() const noexcept { return limits_ != nullptr; }
-    [[nodiscard]] Terms terms(Time now) const;
+    [[nodiscard]] Restrictions restrictions(Time now) const;
     [[nodiscard]] LimitBook& book() noexcept { return book_; }
 
     // With limits, a plan must end with admit(), even after an error. Throws `invalid_config` if a limit cannot
@@ -170,9 +170,9 @@ private:
     const Config config_;
     bool paused_ = false;
     bool suspended_ = false;
-    Names paused_groups_;
+    Names paused_fifo_groups_;
     std::shared_ptr<const Limits> limits_; // null: none
-    std::uint32_t version_ = 0;            // see Terms
+    std::uint32_t version_ = 0;            // see Restrictions
 
     LimitBook book_{config_.lease};
     std::map<std::string, Throttle, std::less<>> throttled_;

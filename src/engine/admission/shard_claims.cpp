@@ -81,10 +81,10 @@ claim::ClaimResult ShardClaims::claim(claim::ClaimRequest request, const Claim& 
     std::set<Shard> exhausted;
     bool searched_all = false, has_suspect = false;
     while (all.rows.empty() && !searched_all && !request.stop.stop_requested()) {
-        searched_all = search(request.scope, exhausted);
+        searched_all = search(request.filter, exhausted);
         while (!rotation_.empty() && request.limit > 0 && !request.stop.stop_requested()) try {
-                request.scope.shard = rotation_.next();
-                exhausted.insert(request.scope.shard);
+                request.filter.shard = rotation_.next();
+                exhausted.insert(request.filter.shard);
                 auto claimed = claim_in_shard(request);
                 request.limit -= claimed.rows.size();
                 all.blocked |= claimed.blocked;
@@ -111,20 +111,20 @@ claim::ClaimResult ShardClaims::claim(claim::ClaimRequest request, const Claim& 
     return all;
 }
 
-bool ShardClaims::has_due_jobs(const claim::Scope& scope) {
+bool ShardClaims::has_due_jobs(const claim::Filter& filter) {
     const std::lock_guard lock(mutex_);
     // The search starts afresh, but the turns must keep their order.
     ShardRotation turns = rotation_;
     rotation_.remove(all_shards);
     for (auto& [name, visit] : visits_) visit.searched_at = {};
-    search(scope, {});
+    search(filter, {});
     if (rotation_.empty()) return check_failures();
     if (!turns.empty()) rotation_ = std::move(turns);
     return true;
 }
 
 // Returns whether another search would add no shard. The local node comes first.
-bool ShardClaims::search(const claim::Scope& scope, const std::set<Shard>& exhausted) {
+bool ShardClaims::search(const claim::Filter& filter, const std::set<Shard>& exhausted) {
     const auto nodes = queue_.shards->nodes();
     const bool was_empty = rotation_.empty();
     auto retries = rotation_.searchable(rotation_.failed(), Time::clock::now());
@@ -154,7 +154,7 @@ bool ShardClaims::search(const claim::Scope& scope, const std::set<Shard>& exhau
 
         auto shards = rotation_.searchable(node.shards, now);
         std::erase_if(shards, [&](Shard shard) { return omitted.contains(shard); });
-        const bool found_all = shards.empty() || search_node(node, std::move(shards), scope);
+        const bool found_all = shards.empty() || search_node(node, std::move(shards), filter);
         if (is_left_alone()) rotation_.remove(node.shards);
         if (found_all || is_left_alone())
             visit.searched_at = Time::clock::now();
@@ -167,9 +167,9 @@ bool ShardClaims::search(const claim::Scope& scope, const std::set<Shard>& exhau
 
 // Returns whether it has found all of `shards` that have due jobs.
 bool ShardClaims::search_node(
-    const Node& node, std::vector<Shard> shards, const claim::Scope& scope) try {
+    const Node& node, std::vector<Shard> shards, const claim::Filter& filter) try {
     const auto& statement = queue_.plan.due_shards.value();
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     inputs.ids = query::shard_list(shards);
     inputs.limit = jobs_per_shard_search;
     std::vector<query::ClaimedRow> jobs;

@@ -75,7 +75,7 @@ public:
     [[nodiscard]] claim::ClaimResult claim(
         claim::ClaimRequest request, const Claim& claim_in_shard);
     // Searches without claiming. A shard that is out of reach counts as having jobs.
-    [[nodiscard]] bool has_due_jobs(const claim::Scope& scope);
+    [[nodiscard]] bool has_due_jobs(const claim::Filter& filter);
 
 private:
     using Time = ShardRotation::Time;
@@ -89,8 +89,8 @@ private:
         bool is_reported = false; // its current failure
     };
 
-    bool search(const claim::Scope& scope, const std::set<Shard>& exhausted);
-    bool search_node(const Node& node, std::vector<Shard> shards, const claim::Scope& scope);
+    bool search(const claim::Filter& filter, const std::set<Shard>& exhausted);
+    bool search_node(const Node& node, std::vector<Shard> shards, const claim::Filter& filter);
     [[nodiscard]] bool concerns_whole_table(const Error& error, Shard shard) const;
     void fail_turn(const Error& error);
     [[nodiscard]] bool check_failures();

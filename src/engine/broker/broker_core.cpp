@@ -151,7 +151,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     };
     if (state_ != State::starting)
         reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
-    if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
+    if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_fifo_groups())
         reject("the table has a queue column: specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
         reject("the table has no queue column: subscribe without a queue name");

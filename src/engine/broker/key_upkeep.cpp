@@ -65,7 +65,7 @@ public:
 private:
     struct Promotion {
         Id job;
-        std::optional<Id> ended; // the job that is still in slot 0
+        std::optional<Id> ended; // the job that still has rank 0
     };
 
     [[nodiscard]] db::Result read(const sql::Statement& statement) const {
@@ -138,7 +138,7 @@ private:
                 if (next.rows() == 0 || old.rows() == 0) continue;
                 events[candidates.emplace_back(id_at(i, 2))] = lifecycle::replacement_of(
                     lifecycle::Marker::in(old.at(0, 0)),
-                    lifecycle::Marker::in(next.at(0, 0)).group);
+                    lifecycle::Marker::in(next.at(0, 0)).job_group);
             }
             const auto now = queue_.clock.now();
             std::map<lifecycle::Event, std::vector<Id>> replaced;

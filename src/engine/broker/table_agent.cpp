@@ -175,7 +175,7 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
     const auto status = consumer.status();
     WorkerSubscription described{
         .queue = consumer.config().queue,
-        .all_queues = consumer.config().table.all_groups(),
+        .all_queues = consumer.config().table.all_fifo_groups(),
         .workers = status.health.workers,
         .busy = status.health.busy,
         .paused = status.health.paused,
@@ -357,7 +357,7 @@ void TableAgent::apply(const control::Directives& directives) {
     for (auto* consumer : consumers_) {
         const auto& config = consumer->config();
         consumer->set_paused(
-            is_paused(config.queue, paused), config.table.all_groups() ? paused : Names());
+            is_paused(config.queue, paused), config.table.all_fifo_groups() ? paused : Names());
     }
     has_directives_ = true;
 }

@@ -85,7 +85,7 @@ private:
     }
     [[nodiscard]] Inputs claim_inputs(const Scan& scan, std::int64_t limit);
     [[nodiscard]] const sql::AdvisoryPlan& plan_of(const Scan& scan) const {
-        return queue_.claim_plan<sql::AdvisoryPlan>(scan.scope().key);
+        return queue_.claim_plan<sql::AdvisoryPlan>(scan.filter().key);
     }
     void append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls);
     [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }
@@ -120,7 +120,7 @@ private:
 };
 
 Inputs AdvisoryClaims::claim_inputs(const Scan& scan, std::int64_t limit) {
-    auto inputs = queue_.inputs(scan.scope());
+    auto inputs = queue_.inputs(scan.filter());
     inputs.limit = limit;
     if (tries_each_key()) { // otherwise the server skips locked keys itself
         std::vector<Id> ids, locks;
@@ -200,7 +200,7 @@ ClaimedRow AdvisoryClaims::lock_then_count(
         auto row = read(connection.run(calls, {.begin = true}).back());
         ClaimCalls update;
         inputs.id = row.content.id;
-        inputs.stamp = row.content.stamp;
+        inputs.incarnation = row.content.incarnation;
         if (row.has_id)
             update.push_back(query::bind(plan_.two_steps.value().count_attempt, inputs));
         const auto counted = connection.try_run({update, {.commit = true}});
@@ -220,7 +220,7 @@ void AdvisoryClaims::count_candidates(
     const Scan& scan, ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
     const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_of(scan).method);
     if (method == nullptr) return; // the claim already returned the count
-    auto inputs = queue_.inputs(scan.scope());
+    auto inputs = queue_.inputs(scan.filter());
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
     inputs.cursor = scan.after() ? &*scan.after() : nullptr;
@@ -301,7 +301,7 @@ ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
 ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const ClaimRequest& request) {
     const auto& stop = request.stop;
     for (;;) {
-        Scan scan(cursor_, request.scope);
+        Scan scan(cursor_, request.filter);
         auto claimed = claim_from(scan, session, std::nullopt, stop);
         if (!claimed.rows.empty() || !scan.is_partial() || stop.stop_requested()) return claimed;
     }
@@ -352,7 +352,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
     if (kind == Outcome::Kind::retry) cursor_.request_rescan();
-    Scan scan(cursor_, request.scope);
+    Scan scan(cursor_, request.filter);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, held.content, finished.settlement);
         session = held.take_session(queue_, kind);

@@ -7,10 +7,10 @@ namespace rowq::detail::claim {
 
 Candidates::Candidates(
     const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
-    const Scope& scope)
+    const Filter& filter)
     : scan_(scan),
       run_(std::move(run)),
-      inputs_(queue.inputs(scope)),
+      inputs_(queue.inputs(filter)),
       position_(cursor ? std::move(*cursor) : Position{}),
       resumes_(cursor.has_value()) {
     inputs_.cursor = &position_;

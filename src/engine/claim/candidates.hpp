@@ -12,10 +12,10 @@ namespace rowq::detail::claim {
 // are not read again.
 class Candidates {
 public:
-    // If `scope` has a key, `scan` must come from the plan for that key.
+    // If `filter` has a key, `scan` must come from the plan for that key.
     Candidates(
         const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
-        const Scope& scope);
+        const Filter& filter);
 
     void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 

@@ -110,8 +110,8 @@ SharedClaimCursor::SharedClaimCursor(
       state_(use),
       probing_(runtime, [this](Time now) { return probe(now); }) {}
 
-SharedClaimCursor::Scan::Scan(SharedClaimCursor& cursor, const Scope& scope)
-    : cursor_(cursor.enabled_ && !scope.key ? &cursor : nullptr), scope_(scope) {
+SharedClaimCursor::Scan::Scan(SharedClaimCursor& cursor, const Filter& filter)
+    : cursor_(cursor.enabled_ && !filter.key ? &cursor : nullptr), filter_(filter) {
     if (cursor_ == nullptr) return;
     const std::lock_guard lock(cursor.mutex_);
     start_ = cursor.state_.begin(Time::clock::now());

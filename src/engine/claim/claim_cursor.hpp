@@ -102,16 +102,16 @@ public:
     // A claim in progress. Destroying it without a result records that it found nothing.
     class Scan {
     public:
-        // `scope` must outlive the scan. A claim of one key starts at that key's first job, and leaves
+        // `filter` must outlive the scan. A claim of one key starts at that key's first job, and leaves
         // the cursor as it is.
-        Scan(SharedClaimCursor& cursor, const Scope& scope);
+        Scan(SharedClaimCursor& cursor, const Filter& filter);
         ~Scan() { finish({}, false); }
         Scan(const Scan&) = delete;
         Scan& operator=(const Scan&) = delete;
 
         // The position after which the claim starts. Empty: it starts at the head.
         [[nodiscard]] const Cursor& after() const noexcept { return start_.after; }
-        [[nodiscard]] const Scope& scope() const noexcept { return scope_; }
+        [[nodiscard]] const Filter& filter() const noexcept { return filter_; }
         // Whether another claim must search the head before the subscription may idle.
         [[nodiscard]] bool is_partial() const noexcept { return start_.after && !start_.is_probed; }
         // See ClaimCursor::finish(). Only the first call counts.
@@ -119,7 +119,7 @@ public:
 
     private:
         SharedClaimCursor* cursor_; // null if there is nothing to record
-        const Scope& scope_;
+        const Filter& filter_;
         ClaimCursor::Start start_;
     };
 

@@ -28,8 +28,8 @@ Claims::Claims(const ClaimContext& context)
       callbacks_(context.callbacks),
       cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due) {
     const auto find_groups = [&](const auto& plan) {
-        if constexpr (requires { plan.groups; }) {
-            if (plan.groups) group_cursor_.emplace(queue_, *plan.groups);
+        if constexpr (requires { plan.fifo_groups; }) {
+            if (plan.fifo_groups) fifo_group_cursor_.emplace(queue_, *plan.fifo_groups);
         }
     };
     std::visit(find_groups, queue_.plan.claim);
@@ -49,7 +49,7 @@ ClaimResult Claims::claim_keys(const ClaimRequest& request, std::span<KeyShare> 
     ClaimRequest of_key = request;
     for (auto& share : shares) {
         if (request.stop.stop_requested()) break;
-        of_key.scope.key = share.key;
+        of_key.filter.key = share.key;
         of_key.limit = share.limit;
         share.exhausted = true;
         try {

@@ -76,7 +76,7 @@ struct ClaimRequest {
     std::size_t limit = 1;
     std::stop_token stop = {};
     int suspect_threshold = 0; // leases only; see PoisonPolicy::suspect_threshold(). 0: none
-    Scope scope = {};
+    Filter filter = {};
 };
 
 // One partition key's part of a claim, and what came of it.
@@ -193,7 +193,7 @@ public:
 
     // Makes the jobs of crashed workers pending again, where that takes a statement. Each claim does
     // this too, so call it only before looking for due jobs in another way. Throws Error.
-    virtual void recover_expired_jobs(const Scope&) {}
+    virtual void recover_expired_jobs(const Filter&) {}
 
     // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}
@@ -206,8 +206,8 @@ protected:
     const Queue& queue_;
     const ClaimCallbacks callbacks_;
     SharedClaimCursor cursor_;
-    SkippedRows skipped_{queue_, callbacks_.error}; // for claims that write
-    std::optional<RoundRobinCursor> group_cursor_;  // for subscriptions to all FIFO groups
+    SkippedRows skipped_{queue_, callbacks_.error};     // for claims that write
+    std::optional<RoundRobinCursor> fifo_group_cursor_; // for subscriptions to all FIFO groups
 };
 
 // Returns the implementation for the queue's claim strategy and database, one of those below.

@@ -103,7 +103,7 @@ Planned plan_queue(
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));
-    if (groups_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
+    if (orders_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
     // Ordered keys take turns anyway.
     if (request.options.fair && !table.fifo()) table.make_fair();
     if (can_guard_leases(database, table)) table.guard_leases();

@@ -47,13 +47,13 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
 
 // Which of a queue's due jobs one claim may take. The default is all of them, in shard 0. Lists
 // are encoded by Dialect::list_of(), and an empty string stands for an empty list.
-struct Scope {
+struct Filter {
     KeyFilter key = {}; // needs Queue::key_plans
     Shard shard = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
-    std::string excluded_keys = {};       // needs TableSpec::excludes_keys()
-    std::vector<Id> excluded_groups = {}; // needs TableSpec::all_groups()
-    std::string chosen_ids = {};          // the only candidates, if TableSpec::has_custom_claim()
+    std::string excluded_keys = {};            // needs TableSpec::excludes_keys()
+    std::vector<Id> excluded_fifo_groups = {}; // needs TableSpec::all_fifo_groups()
+    std::string chosen_ids = {}; // the only candidates, if TableSpec::has_custom_claim()
     // The earliest end of the subscription's own leases. A claim takes over only leases that ended
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
@@ -139,20 +139,20 @@ struct Queue {
         return name.empty() ? table.name() : name;
     }
 
-    [[nodiscard]] Inputs inputs(const Scope& scope = {}) const {
+    [[nodiscard]] Inputs inputs(const Filter& filter = {}) const {
         Inputs inputs;
         inputs.queue = name;
         inputs.subscription_queue = name;
         inputs.now = clock.now();
         inputs.destination = dead_letter;
-        if (scope.key) inputs.key = *scope.key;
-        inputs.shard = scope.shard;
-        inputs.excluded = scope.excluded_jobs;
-        inputs.partition_keys = scope.excluded_keys;
-        if (!scope.excluded_groups.empty())
-            inputs.held_groups = dialect.list_of(scope.excluded_groups);
-        inputs.chosen_ids = scope.chosen_ids;
-        inputs.oldest_lease = scope.oldest_lease;
+        if (filter.key) inputs.key = *filter.key;
+        inputs.shard = filter.shard;
+        inputs.excluded = filter.excluded_jobs;
+        inputs.partition_keys = filter.excluded_keys;
+        if (!filter.excluded_fifo_groups.empty())
+            inputs.held_fifo_groups = dialect.list_of(filter.excluded_fifo_groups);
+        inputs.chosen_ids = filter.chosen_ids;
+        inputs.oldest_lease = filter.oldest_lease;
         return inputs;
     }
 

@@ -45,14 +45,14 @@ protected:
     // Locks up to `n` rows and leaves their transaction open. Pass `in_transaction` if the session
     // already has an open transaction that holds no locks.
     [[nodiscard]] Rows lock(
-        db::Connection& session, const Scope& scope, std::size_t n = 1,
+        db::Connection& session, const Filter& filter, std::size_t n = 1,
         bool in_transaction = false) {
         for (;;) {
-            Scan scan(cursor_, scope);
+            Scan scan(cursor_, filter);
             auto results = with_retries([&] {
                 if (session.in_transaction() && !std::exchange(in_transaction, false))
                     session.rollback();
-                if (group_cursor_) return lock_next_head(session, scope);
+                if (fifo_group_cursor_) return lock_next_head(session, filter);
                 if (uses<Plan::FindThenLock>()) return find_then_lock(session, scan);
                 return run(session, claim_calls(scan, n));
             });
@@ -63,18 +63,18 @@ protected:
     // This and read() are the steps of lock(), for a claim that shares a round trip with a settlement.
     [[nodiscard]] ClaimCalls claim_calls(const Scan& scan, std::size_t n = 1) {
         ClaimCalls calls;
-        if (uses<Plan::GroupWithHead>())
-            calls.push_back(group_cursor_->first_scan_call(scan.scope(), n));
-        auto inputs = queue_.inputs(scan.scope());
+        if (uses<Plan::FifoGroupWithHead>())
+            calls.push_back(fifo_group_cursor_->first_scan_call(scan.filter(), n));
+        auto inputs = queue_.inputs(scan.filter());
         inputs.limit = static_cast<std::int64_t>(n);
         inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-        append_claim(calls, queue_.claim_plan<Plan>(scan.scope().key).claim, inputs);
+        append_claim(calls, queue_.claim_plan<Plan>(scan.filter().key).claim, inputs);
         return calls;
     }
 
     [[nodiscard]] Rows read(db::Results& results, Scan& scan) {
-        if (uses<Plan::GroupWithHead>())
-            group_cursor_->move_to(
+        if (uses<Plan::FifoGroupWithHead>())
+            fifo_group_cursor_->move_to(
                 results.front().rows() > 0 ? as_text(results.front().at(0, 0)) : std::nullopt);
         Rows rows;
         for (std::size_t i = 0; i < results.back().rows(); ++i) {
@@ -87,8 +87,8 @@ protected:
 
     // Locks a previously found row again. Returns one result, which has no row if the row changed.
     [[nodiscard]] db::Results lock_by_id(
-        db::Connection& session, const Scope& scope, const Id& id, const Value& version) const {
-        auto inputs = queue_.inputs(scope);
+        db::Connection& session, const Filter& filter, const Id& id, const Value& version) const {
+        auto inputs = queue_.inputs(filter);
         inputs.id = id;
         inputs.version = version;
         const auto call =
@@ -106,29 +106,30 @@ private:
             auto found = session.run(claim_calls(scan));
             if (found.back().rows() == 0) return found;
             const auto row = read_claimed(plan_.claim.from_head, found.back(), 0);
-            auto locked = lock_by_id(session, scan.scope(), row.content.id, row.version);
+            auto locked = lock_by_id(session, scan.filter(), row.content.id, row.version);
             if (locked.back().rows() > 0) return locked;
             session.rollback(); // another worker claimed the row first
         }
     }
 
     // For subscriptions to all FIFO groups: finds a group with a claimable head, and locks that.
-    [[nodiscard]] db::Results lock_next_head(db::Connection& session, const Scope& scope) {
+    [[nodiscard]] db::Results lock_next_head(db::Connection& session, const Filter& filter) {
         db::Results results;
         const auto claim_after = [&](ClaimCalls calls, const std::string& group) {
-            auto inputs = queue_.inputs(scope);
+            auto inputs = queue_.inputs(filter);
             inputs.queue = group;
             append_claim(calls, plan_.claim, inputs);
             results = run(session, calls);
         };
-        RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](std::span<const db::Call> scan) {
-            if (uses<Plan::GroupThenHead>()) return run(session, scan);
-            claim_after({scan.front()}, "");
-            return db::Results{results.front()};
-        });
+        RoundRobinCursor::Pass pass(
+            *fifo_group_cursor_, filter, [&](std::span<const db::Call> scan) {
+                if (uses<Plan::FifoGroupThenHead>()) return run(session, scan);
+                claim_after({scan.front()}, "");
+                return db::Results{results.front()};
+            });
         for (auto groups = pass.next(1); !groups.empty(); groups = pass.next(1)) {
             pass.save_position();
-            if (uses<Plan::GroupThenHead>()) claim_after({}, groups.front());
+            if (uses<Plan::FifoGroupThenHead>()) claim_after({}, groups.front());
             if (results.back().rows() > 0) return results;
             session.rollback(); // releases the group, whose head another session has locked
         }
@@ -157,7 +158,7 @@ private:
 // Claims at most one job, because each job in flight needs its own transaction.
 ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
     auto session = acquire(request.stop);
-    auto locked = lock(*session, request.scope);
+    auto locked = lock(*session, request.filter);
     return to_jobs(std::move(locked), std::move(session));
 }
 
@@ -180,13 +181,13 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     if (queue_.database.pool()->waiting() > 0 || uses<Plan::FindThenLock>() ||
-        uses<Plan::GroupThenHead>() || !finished.settlement.effects.empty() ||
+        uses<Plan::FifoGroupThenHead>() || !finished.settlement.effects.empty() ||
         finished.held->wrote())
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;
     if (kind == Outcome::Kind::retry) wake();
-    Scan scan(cursor_, request.scope);
+    Scan scan(cursor_, request.filter);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
         session = static_cast<SessionClaim&>(*finished.held).take_session(queue_, kind);
@@ -205,12 +206,13 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     if (claimed.error && !conflict) throw Error(*claimed.error);
     Rows locked;
     if (!conflict) locked = read(claimed.results, scan);
-    const bool all_groups = queue_.table.all_groups();
+    const bool all_fifo_groups = queue_.table.all_fifo_groups();
     if (locked.empty() &&
-        (conflict || scan.is_partial() || all_groups)) { // due rows may remain at the head
+        (conflict || scan.is_partial() || all_fifo_groups)) { // due rows may remain at the head
         scan.finish({}, false);
-        const bool holds_group = !conflict && claimed.results.front().rows() > 0;
-        locked = lock(*session, request.scope, 1, all_groups && !conflict && !holds_group);
+        const bool holds_fifo_group = !conflict && claimed.results.front().rows() > 0;
+        locked =
+            lock(*session, request.filter, 1, all_fifo_groups && !conflict && !holds_fifo_group);
     }
     return to_jobs(std::move(locked), std::move(session));
 }
@@ -361,12 +363,12 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
         batch = with_retries([&] {
             if (connection.in_transaction()) connection.rollback();
             return lock_ordered_batch(
-                queue_, group_cursor_, request.scope, request.limit,
+                queue_, fifo_group_cursor_, request.filter, request.limit,
                 [&](auto calls) { return run(connection, calls); });
         });
     } else {
         std::ranges::move(
-            lock(connection, request.scope, request.limit), std::back_inserter(batch.rows));
+            lock(connection, request.filter, request.limit), std::back_inserter(batch.rows));
         batch.full = batch.rows.size() >= request.limit;
     }
     ClaimResult claimed;

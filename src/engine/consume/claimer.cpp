@@ -87,7 +87,7 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed)
     }
     for (auto& held : claimed.rejected) {
         const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
-        if (claimed.evaded_scope) delivery_history_.delay(*job, 1s);
+        if (claimed.evaded_filter) delivery_history_.delay(*job, 1s);
         result.rejected.push_back(job);
     }
     return result;

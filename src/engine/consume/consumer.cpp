@@ -40,7 +40,8 @@ Consumer::Consumer(
           queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),
       pool_(std::move(pool)),
       scheduler_(
-          scheduler_config(config, queue_, *claims_, admission_.terms({})), Time::clock::now()),
+          scheduler_config(config, queue_, *claims_, admission_.restrictions({})),
+          Time::clock::now()),
       workers_(
           {.max_workers = worker_count(*config.options), .polls_itself = polls_itself()},
           context_.threads, context_.idle_workers, [this] { work(); }) {
@@ -186,7 +187,7 @@ void Consumer::set_suspended(bool suspended) {
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
     admission_.set_suspended(suspended);
-    scheduler_.set_terms(admission_.terms(now));
+    scheduler_.set_restrictions(admission_.restrictions(now));
     dispatch(now);
 }
 
@@ -212,7 +213,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::
     if (scheduler_.pacer().is_active() &&
         scheduler_.load(now, free_shared_workers()) == Scheduler::Load::full)
         context_.on_full(*this);
-    scheduler_.set_terms(admission_.terms(now));
+    scheduler_.set_restrictions(admission_.restrictions(now));
     scheduler_.pacer().poll_by(delivery_history_.next_expiry());
     // The broker's poll would read a bloated head, which a claim skips.
     const bool is_bloated = claims_->has_bloated_head();
@@ -232,9 +233,9 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::
 // (`idle`), also emits the idle event and checks whether a drain is complete.
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (idle) reporter_.report({.kind = Event::Kind::idle});
-    const auto scope = delivery_history_.scope();
-    inspector_.inspect(scope);
-    if (!idle || !config_.options->drain || !inspector_.is_drained(scope)) return;
+    const auto filter = delivery_history_.filter();
+    inspector_.inspect(filter);
+    if (!idle || !config_.options->drain || !inspector_.is_drained(filter)) return;
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
     signal_receivers(Time::clock::now());
@@ -313,7 +314,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
-    const bool frees_group = job.leave_group() && queue_.table.all_groups();
+    const bool frees_group = job.leave_job_group() && queue_.table.all_fifo_groups();
     if (due_again || frees_group) wake_locked(true);
     dispatch(now);
     unlock_and_release(lock);
@@ -358,7 +359,7 @@ void Consumer::set_paused(bool paused, const admission::Admission::Names& groups
     const bool was_paused = admission_.paused();
     if (!admission_.set_pauses(paused, groups)) return;
     const Time now = Time::clock::now();
-    scheduler_.set_terms(admission_.terms(now));
+    scheduler_.set_restrictions(admission_.restrictions(now));
     if (!paused) wake_locked(false);
     if (has_claimed_ || paused != was_paused)
         dispatch(now); // or the broker may not have started yet
@@ -374,7 +375,7 @@ bool Consumer::set_limits(
     const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
     Lock lock(mutex_);
     if (!admission_.set_limits(limits, sql)) return false;
-    scheduler_.set_terms(admission_.terms(Time::clock::now()));
+    scheduler_.set_restrictions(admission_.restrictions(Time::clock::now()));
     for (const auto& job : scheduler_.jobs().started())
         admission_.adopt(as_job(job).content, as_job(job).signal());
     if (has_claimed_) dispatch(Time::clock::now()); // or the broker may not have started yet

@@ -262,7 +262,7 @@ bool DeliveryHistory::update_exclusions(Time now, admission::Exclusions& exclusi
     return some_expire;
 }
 
-claim::Scope DeliveryHistory::scope() const {
+claim::Filter DeliveryHistory::filter() const {
     const std::lock_guard lock(mutex_);
     return {.excluded_jobs = excluded_};
 }

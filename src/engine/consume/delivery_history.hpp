@@ -1,7 +1,7 @@
 // Remembers how deliveries ended, where that matters for the next delivery of the same job.
 #pragma once
 
-#include "engine/admission/terms.hpp"
+#include "engine/admission/restrictions.hpp"
 #include "engine/consume/job.hpp"
 #include "engine/consume/redelivery_backoff.hpp"
 #include "engine/consume/reporter.hpp"
@@ -68,7 +68,7 @@ public:
 
     // Sets the jobs that claims must leave out. Returns whether an exclusion has ended.
     [[nodiscard]] bool update_exclusions(Time now, admission::Exclusions& exclusions);
-    [[nodiscard]] claim::Scope scope() const; // without the jobs of the last update
+    [[nodiscard]] claim::Filter filter() const; // without the jobs of the last update
     [[nodiscard]] Time next_expiry() const;
     [[nodiscard]] bool has_delayed() const;
 

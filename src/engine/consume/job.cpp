@@ -30,7 +30,7 @@ std::size_t fingerprint_of(const Content& content) {
     std::size_t result =
         content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
-    mix(hash(content.stamp));
+    mix(hash(content.incarnation));
     mix(hash(content.headers));
     mix(hash(content.queue));
     mix(hash(content.kind));
@@ -69,8 +69,8 @@ Job::Job(
       held_(std::move(held)) {
     // The settlement needs these parts of the content that was moved out.
     held_->content.id = content.id;
-    held_->content.stamp = content.stamp;
-    if (table.all_groups()) held_->content.queue = content.queue;
+    held_->content.incarnation = content.incarnation;
+    if (table.all_fifo_groups()) held_->content.queue = content.queue;
 }
 
 std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCallback callback) {

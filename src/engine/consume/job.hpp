@@ -114,7 +114,9 @@ public:
     void free_payload() noexcept;
 
     // Call once, when the job is done. Returns whether its claim has no other job of its FIFO group left.
-    [[nodiscard]] bool leave_group() noexcept { return !sequence_ || --sequence_->in_flight == 0; }
+    [[nodiscard]] bool leave_job_group() noexcept {
+        return !sequence_ || --sequence_->in_flight == 0;
+    }
 
     // A hash of the job's data, to distinguish jobs that reuse an id.
     [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }

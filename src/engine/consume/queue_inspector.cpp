@@ -14,17 +14,17 @@
 
 namespace rowq::detail::consume {
 
-void QueueInspector::inspect(const claim::Scope& scope) {
-    if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(scope));
+void QueueInspector::inspect(const claim::Filter& filter) {
+    if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(filter));
     const Time now = Time::clock::now();
     if (now < next_check_.load()) return;
     next_check_ = now + std::chrono::seconds(10);
-    report_unknown_kinds(queue_.inputs(scope));
-    report_dead_heads(queue_.inputs(scope));
+    report_unknown_kinds(queue_.inputs(filter));
+    report_dead_heads(queue_.inputs(filter));
 }
 
-bool QueueInspector::is_drained(const claim::Scope& scope) {
-    auto inputs = queue_.inputs(scope);
+bool QueueInspector::is_drained(const claim::Filter& filter) {
+    auto inputs = queue_.inputs(filter);
     const auto unfinished = claim::retry_on_schema_change(queue_, [&] {
         return query::fetch(queue_.database, queue_.plan.inspection.unfinished, inputs);
     });
@@ -105,7 +105,7 @@ void QueueInspector::warn_blocked(const Id& head, const std::string& group) cons
     const auto text = on_one_line(fmt::format(
         "FIFO group \"{}\" is blocked by dead job {}, so its later jobs do not run: redrive or "
         "delete that job, or use the order key-skip-dead or queue-skip-dead",
-        queue_.table.all_groups() ? group : queue_.name, rowq::to_string(head)));
+        queue_.table.all_fifo_groups() ? group : queue_.name, rowq::to_string(head)));
     reporter_.report({.kind = Event::Kind::warning, .job_id = &head, .text = text});
 }
 

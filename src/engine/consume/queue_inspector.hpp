@@ -22,10 +22,10 @@ public:
         : queue_(queue), reporter_(reporter) {}
 
     // Looks for due rows with invalid ids, and at most every ten seconds for the others.
-    void inspect(const claim::Scope& scope);
+    void inspect(const claim::Filter& filter);
     // Whether no job is unfinished, counting delayed jobs and jobs in flight elsewhere. If so, reports
     // all rows that remain for one of these reasons.
-    [[nodiscard]] bool is_drained(const claim::Scope& scope);
+    [[nodiscard]] bool is_drained(const claim::Filter& filter);
 
     // Call when this subscription has committed the outcome dead_letter().
     void job_died(const Content& job) noexcept;

@@ -4,7 +4,7 @@ namespace rowq::detail::consume {
 
 namespace {
 
-using Prefetch = admission::Terms::Prefetch;
+using Prefetch = admission::Restrictions::Prefetch;
 
 // Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
 // One batch never stops them, so that its settlement and the next claim can overlap.
@@ -135,21 +135,22 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
 
 // Without a backlog, other processes may be idle, so a prefetched job must start before they could claim it.
 admission::Window Scheduler::window() const noexcept {
-    if (terms_.prefetch == Prefetch::none || config_.single_fifo_group) return {};
+    if (restrictions_.prefetch == Prefetch::none || config_.single_fifo_group) return {};
     if ((config_.max_in_flight && !config_.pulled) || batches() || !poison_.allows_prefetch())
         return {};
     const bool has_backlog = pacer_.has_backlog();
     // The pool counts on prefetched jobs to occupy any worker that becomes free.
     if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size)) return {};
     std::size_t quick =
-        terms_.prefetch == Prefetch::full && has_backlog
+        restrictions_.prefetch == Prefetch::full && has_backlog
             ? prefetch_.size()
-            : prefetch_.minimal_size(terms_.max_wait.value_or(PrefetchWindow::horizon));
+            : prefetch_.minimal_size(restrictions_.max_wait.value_or(PrefetchWindow::horizon));
     auto ahead = PrefetchWindow::shared_horizon;
-    if (terms_.max_wait) ahead = std::min(ahead, *terms_.max_wait / 2);
+    if (restrictions_.max_wait) ahead = std::min(ahead, *restrictions_.max_wait / 2);
     // A new key of a fair queue waits behind the prefetched jobs, so each worker has at most two. With a single
     // worker, that key goes next.
-    const std::size_t most = 2 * (config_.workers - (terms_.prefetch == Prefetch::full ? 0 : 1));
+    const std::size_t most =
+        2 * (config_.workers - (restrictions_.prefetch == Prefetch::full ? 0 : 1));
     const std::size_t shared =
         has_backlog ? std::min({prefetch_.shared_size(ahead), most, config_.max_prefetch}) : 0;
     quick = std::min(quick, config_.max_prefetch);
@@ -158,7 +159,7 @@ admission::Window Scheduler::window() const noexcept {
 
 bool Scheduler::expects_outcome_within(std::chrono::milliseconds time, Time now) const noexcept {
     return (pacer_.has_backlog() || jobs_.started_count() > 1) && is_open() &&
-           !terms_.settles_at_once && !batches() && prefetch_.starts_in(time) > 0 &&
+           !restrictions_.settles_at_once && !batches() && prefetch_.starts_in(time) > 0 &&
            !isolating(now);
 }
 
@@ -176,7 +177,7 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (settling >= max_settling && settling > config_.batch_size) return 0;
     const std::size_t fitting =
         config_.batch_bytes ? prefetch_.max_claim(*config_.batch_bytes) : prefetch_.jobs_that_fit();
-    const std::size_t task_size = std::min({next_batch_size_, fitting, terms_.max_claim});
+    const std::size_t task_size = std::min({next_batch_size_, fitting, restrictions_.max_claim});
     if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? task_size : 0;
     const std::size_t supply = jobs_.ready_tasks() + claims_;
     if (batches() || !prefetches()) return supply < startable_tasks() ? task_size : 0;
@@ -184,11 +185,12 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (config_.pulled && supply >= startable_tasks() && supply >= window().refill_below) return 0;
 
     const bool fills_slots = config_.max_in_flight && !config_.pulled && config_.pool_size == 0 &&
-                             terms_.prefetch != Prefetch::none && !terms_.max_wait &&
+                             restrictions_.prefetch != Prefetch::none && !restrictions_.max_wait &&
                              !prefetch_.was_reset() && poison_.allows_prefetch();
     std::size_t wanted = startable_tasks() + prefetch_target();
     if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
-    return std::min({saturating_sub(wanted, supply), prefetch_.max_claim(), terms_.max_claim});
+    return std::min(
+        {saturating_sub(wanted, supply), prefetch_.max_claim(), restrictions_.max_claim});
 }
 
 std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
@@ -221,16 +223,16 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
         .isolated = mode == isolated,
         .unguarded = mode == unguarded,
         .suspect_threshold = threshold,
-        .max_wait = prefetch_target() > 0 ? terms_.max_wait.value_or(no_wait) : no_wait,
+        .max_wait = prefetch_target() > 0 ? restrictions_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
-        .terms_version = terms_.version,
+        .restrictions_version = restrictions_.version,
         .began = now};
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
-    if (!is_open() || !terms_.chains_claims || config_.pool_size > 0 || prefetches() || batches() ||
-        isolating(now))
+    if (!is_open() || !restrictions_.chains_claims || config_.pool_size > 0 || prefetches() ||
+        batches() || isolating(now))
         return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
         return std::nullopt;
@@ -268,7 +270,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
-    const bool rejects = !is_open() || claim.terms_version != terms_.version;
+    const bool rejects = !is_open() || claim.restrictions_version != restrictions_.version;
     // A claim that was held back, by its admission, does not show that a poison suspect is gone.
     const bool held_back = jobs.empty() && result.rescan_at.has_value();
     const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
@@ -462,11 +464,11 @@ void Scheduler::release_stale(Time now) {
     standing_demand_ = 0;
 }
 
-void Scheduler::set_terms(const admission::Terms& terms) {
-    const auto old = std::exchange(terms_, terms);
-    if (!terms.open) isolation_.withdraw();
-    if (!terms.open || terms.version != old.version) jobs_.release_waiting();
-    if (terms.open && (!old.open || terms.version != old.version)) wake();
+void Scheduler::set_restrictions(const admission::Restrictions& restrictions) {
+    const auto old = std::exchange(restrictions_, restrictions);
+    if (!restrictions.open) isolation_.withdraw();
+    if (!restrictions.open || restrictions.version != old.version) jobs_.release_waiting();
+    if (restrictions.open && (!old.open || restrictions.version != old.version)) wake();
 }
 
 void Scheduler::stop() {

@@ -1,8 +1,8 @@
 // Decides what a subscription's workers do next.
 #pragma once
 
+#include "engine/admission/restrictions.hpp"
 #include "engine/admission/slot_arbiter.hpp"
-#include "engine/admission/terms.hpp"
 #include "engine/consume/job_index.hpp"
 #include "engine/consume/poison_policy.hpp"
 #include "engine/consume/poll_pacer.hpp"
@@ -37,9 +37,9 @@ struct SchedulerConfig {
     bool drains = false;
     // Jobs start through pull(), and the workers only claim and release. Needs `max_in_flight`.
     bool pulled = false;
-    std::size_t pool_size = 0;   // of its shared pool, if any
-    std::size_t max_tasks = 0;   // its share of that pool, or a receiver's workers; otherwise 0
-    admission::Terms terms = {}; // until set_terms()
+    std::size_t pool_size = 0; // of its shared pool, if any
+    std::size_t max_tasks = 0; // its share of that pool, or a receiver's workers; otherwise 0
+    admission::Restrictions restrictions = {}; // until set_restrictions()
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
     // Shared by the schedulers that one crash would end.
@@ -74,7 +74,7 @@ public:
         // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
         WakeEpoch epoch = 0;
         std::size_t jobs_done = 0;
-        std::uint32_t terms_version = 0;
+        std::uint32_t restrictions_version = 0;
         Time began = {};
     };
     // Release these jobs, then call job_done() for each.
@@ -171,8 +171,8 @@ public:
     // Releases unstarted jobs that lost their claim, or were prefetched and waited 1 s for a
     // worker.
     void release_stale(Time now);
-    // Releases the jobs that have not started, if the new terms do not cover them.
-    void set_terms(const admission::Terms& terms);
+    // Releases the jobs that have not started, if the new restrictions do not cover them.
+    void set_restrictions(const admission::Restrictions& restrictions);
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
@@ -205,7 +205,7 @@ public:
     // Whether enough jobs are about to finish that a settlement should share their commit.
     [[nodiscard]] bool expects_settlements() const noexcept {
         constexpr std::size_t many_jobs = 16;
-        return !terms_.settles_at_once &&
+        return !restrictions_.settles_at_once &&
                (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
     }
     // Whether an outcome that waits for this long will probably get company, and holds up no other job.
@@ -216,7 +216,7 @@ public:
 private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
-    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && terms_.open; }
+    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && restrictions_.open; }
     [[nodiscard]] Time next_run_time() const noexcept {
         return config_.pulled ? Time::max() : next_start_time();
     }
@@ -236,7 +236,7 @@ private:
     [[nodiscard]] double jitter();
 
     SchedulerConfig config_;
-    admission::Terms terms_ = config_.terms;
+    admission::Restrictions restrictions_ = config_.restrictions;
     JobIndex jobs_;
     PollPacer pacer_;
     PrefetchWindow prefetch_;

@@ -24,7 +24,7 @@ std::size_t worker_count(const SubscriptionOptions& options) {
 
 SchedulerConfig scheduler_config(
     const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
-    const admission::Terms& terms) {
+    const admission::Restrictions& restrictions) {
     const auto& options = *config.options;
     const ClaimStrategy strategy = queue.table.strategy();
     const auto& limits = queue.table.attempt_limits();
@@ -50,7 +50,7 @@ SchedulerConfig scheduler_config(
         .pulled = options.inbox != nullptr,
         .pool_size = options.worker_pool ? options.worker_pool->workers : 0,
         .max_tasks = options.worker_pool || options.inbox ? options.workers : 0,
-        .terms = terms,
+        .restrictions = restrictions,
         .poll_interval = options.poll_interval,
         .poison =
             {.attempt_limits =

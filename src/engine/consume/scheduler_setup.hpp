@@ -12,6 +12,6 @@ namespace rowq::detail::consume {
 
 [[nodiscard]] SchedulerConfig scheduler_config(
     const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims,
-    const admission::Terms& terms);
+    const admission::Restrictions& restrictions);
 
 } // namespace rowq::detail::consume

@@ -40,7 +40,7 @@ struct SubscriptionConfig {
         return queue.empty() ? table.name() : queue;
     }
     [[nodiscard]] bool reads_one_fifo_group() const noexcept {
-        return table.fifo() && !table.all_groups();
+        return table.fifo() && !table.all_fifo_groups();
     }
     [[nodiscard]] std::size_t max_running() const noexcept {
         if (handler.call_batch) return options->workers;

@@ -126,7 +126,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("worker_pool", one.worker_pool);
     put("paused", one.paused);
     if (has_groups(one.order)) put("fifo_order", to_string(fifo_order_of(one.order)));
-    put("ordered_by_key", groups_by_key(one.order));
+    put("ordered_by_key", orders_by_key(one.order));
     put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);

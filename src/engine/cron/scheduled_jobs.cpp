@@ -92,7 +92,7 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     std::vector settings{settings_for(schedule, Clock().now())};
     const bool has_effects = effects_for(settings) != nullptr;
     reject_if(
-        groups_by_key(table_.ordering()) && needs_value(Role::partition_key) &&
+        orders_by_key(table_.ordering()) && needs_value(Role::partition_key) &&
             !schedule.partition_key &&
             !schedule.columns.contains(table_.column(Role::partition_key)),
         "the table is ordered by key: give the schedule a partition key");

@@ -26,14 +26,14 @@ std::string dead_letter_table(const Request& request) {
 
 namespace {
 
-Findings check_bucket_columns(const TableSpec& table, const sql::Catalog& catalog) {
+Findings check_shard_columns(const TableSpec& table, const sql::Catalog& catalog) {
     if (!table.sharded()) return {};
     Findings findings;
-    const auto* shard = catalog.find(table.column(Role::bucket));
-    if (shard != nullptr && !sql::is_bucket_column(shard))
+    const auto* shard = catalog.find(table.column(Role::shard));
+    if (shard != nullptr && !sql::is_shard_column(shard))
         findings.push_back(
             {ErrorCode::schema,
-             fmt::format("column \"{}\" is not defined as a bucket column", shard->name),
+             fmt::format("column \"{}\" is not defined as a shard column", shard->name),
              "copy its definition from \"rowq init --with distributed --print\""});
     const auto* key = table.keyed() ? catalog.find(table.column(Role::partition_key)) : nullptr;
     if (key != nullptr && key->type != "text")
@@ -106,7 +106,7 @@ std::string missing_kind_column(const sql::Dialect& dialect, const TableSpec& ta
 
 Findings check_columns(
     const Request& request, const sql::Dialect& dialect, const sql::Catalog& catalog) {
-    Findings findings = check_bucket_columns(request.table, catalog);
+    Findings findings = check_shard_columns(request.table, catalog);
     const auto require = [&](std::string_view name, std::string_view purpose) {
         if (catalog.find(name) != nullptr) return;
         const auto message = fmt::format("the table has no column \"{}\" for {}", name, purpose);
@@ -126,7 +126,7 @@ Findings check_columns(
     if (const auto* described = request.table.find(Role::partition_key);
         described != nullptr && described->may_be_missing &&
         catalog.find(described->name) == nullptr &&
-        (request.options.fair || groups_by_key(request.table.ordering())))
+        (request.options.fair || orders_by_key(request.table.ordering())))
         findings.push_back(
             {ErrorCode::schema, "the table has no partition_key column",
              "repeat \"rowq init\" to add it"});
@@ -138,7 +138,7 @@ Findings check_columns(
     for (auto& finding : check_role_options(request.table, catalog))
         findings.push_back(std::move(finding));
     if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
-    if (!groups_by_key(request.table.ordering()) || !request.table.keyed()) return findings;
+    if (!orders_by_key(request.table.ordering()) || !request.table.keyed()) return findings;
     const auto* key = catalog.find(request.table.column(Role::partition_key));
     // A job without a key would belong to no FIFO group.
     if (key != nullptr && key->nullable)

@@ -256,7 +256,7 @@ std::optional<Finding> check_not_view(const std::string& name, const sql::Catalo
 std::optional<Finding> check_unique_id(const sql::TableSql& t) {
     const auto& id = t.table.column(Role::id);
     std::vector key{id};
-    if (t.table.sharded()) key.push_back(t.table.column(Role::bucket));
+    if (t.table.sharded()) key.push_back(t.table.column(Role::shard));
     if (auto error = check_not_view(t.table.name(), t.catalog)) return error;
     if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique(key))
         return std::nullopt;
@@ -274,10 +274,10 @@ std::optional<Finding> check_unique_id(const sql::TableSql& t) {
         ErrorCode::schema, message, "describe a unique column as the id, or add: " + ddl};
 }
 
-// A lease's token tells two claims apart, and otherwise the job's stamp does.
+// A lease's token tells two claims apart, and otherwise the job's incarnation does.
 std::optional<Finding> check_id_reuse(const sql::TableSql& t, db::Kind kind) {
     const bool leased = t.uses(ClaimStrategy::lease);
-    if ((!leased && !t.needs_stamp()) || t.table.has_binary_ids() ||
+    if ((!leased && !t.needs_incarnation()) || t.table.has_binary_ids() ||
         sql::has_uuid_type(*t.find(Role::id)))
         return std::nullopt;
     const Role role = leased ? Role::locked_until : Role::created_at;

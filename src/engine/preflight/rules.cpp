@@ -26,7 +26,7 @@ constexpr Feature advisory{"the advisory strategy", claims_by<ClaimStrategy::adv
 
 constexpr Feature queues{"a queue column", [](auto& r) { return r.table.has(Role::queue); }};
 constexpr Feature keys{"a partition key column", [](auto& r) { return r.table.keyed(); }};
-constexpr Feature shards{"a bucket column", [](auto& r) { return r.table.sharded(); }};
+constexpr Feature shards{"a shard column", [](auto& r) { return r.table.sharded(); }};
 constexpr Feature null_queue{"null_queue", [](auto& r) { return !r.table.null_queue().empty(); }};
 constexpr Feature row_json{"row_json", [](auto& r) { return r.table.row_json(); }};
 constexpr Feature running{"a running status", [](auto& r) { return r.table.writes_running(); }};
@@ -35,8 +35,8 @@ constexpr Feature dead_state{"a dead state", [](auto& r) { return r.table.has_de
 
 constexpr Feature ordering{"order across processes", is_ordered};
 constexpr Feature fifo{"order by queue", [](auto& r) { return r.table.fifo(); }};
-constexpr Feature by_key{"order by key", [](auto& r) { return groups_by_key(r.table.ordering()); }};
-constexpr Feature every_queue{"all_queues", [](auto& r) { return r.table.all_groups(); }};
+constexpr Feature by_key{"order by key", [](auto& r) { return orders_by_key(r.table.ordering()); }};
+constexpr Feature every_queue{"all_queues", [](auto& r) { return r.table.all_fifo_groups(); }};
 constexpr Feature fair{"fair", [](auto& r) { return r.options.fair; }};
 constexpr Feature weights{"a key's weight", [](auto& r) { return !r.options.weights.empty(); }};
 constexpr Feature strict{"strict order", [](auto& r) { return order_of(r) != FifoOrder::relaxed; }};

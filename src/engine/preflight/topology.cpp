@@ -21,15 +21,15 @@ Findings check_citus_table(const CitusTable& table) {
         return Findings{{ErrorCode::invalid_config, std::move(message), std::move(hint)}};
     };
     const std::string supported =
-        "use a table from \"rowq init --with distributed\" with leases and the role bucket in its "
+        "use a table from \"rowq init --with distributed\" with leases and the role shard in its "
         "description, or keep the table out of Citus with undistribute_table()";
     if (table.column.empty())
         return refusal(
             "Citus reference, single-shard and managed local tables are not supported", supported);
-    if (!table.by_bucket)
+    if (!table.by_shard_column)
         return refusal(
             fmt::format(
-                "Citus distributes the table by \"{}\", which is not described as its bucket "
+                "Citus distributes the table by \"{}\", which is not described as its shard "
                 "column, so claims and settlements cannot name their shard",
                 table.column),
             supported);
@@ -115,7 +115,7 @@ std::optional<CitusTable> read_citus_table(db::Database& database, const TableSp
     const auto column = as_text(found.at(0, 0)).value_or("");
     return CitusTable{
         .column = column,
-        .by_bucket = table.sharded() && column == table.column(Role::bucket),
+        .by_shard_column = table.sharded() && column == table.column(Role::shard),
         .single_copy = as_bool(found.at(0, 1)) == true,
         .on_coordinator = as_bool(found.at(0, 2)) == true,
         .shares_control_tables = as_bool(found.at(0, 3)) == true};

@@ -15,7 +15,7 @@ namespace rowq::detail::preflight {
 
 struct CitusTable {
     std::string column = {};            // the distribution column; empty if there is none
-    bool by_bucket = false;             // that column is the described bucket column
+    bool by_shard_column = false;       // that column is the described shard column
     bool single_copy = false;           // each hash shard is on one node
     bool on_coordinator = false;        // the connection leads to the coordinator
     bool shares_control_tables = false; // with the data nodes

@@ -34,7 +34,7 @@ std::string_view instead_of_setting(Role role) {
     case Role::priority: return "use the priority option (--priority)";
     case Role::due_at: return "use the delay option (--delay)";
     case Role::headers: return "use the headers option (--header)";
-    case Role::unique_key: return "push a unique job instead (--unique)";
+    case Role::unique_key: return "push a unique job instead (--unique-key)";
     case Role::payload: return "pass the value as the job's payload";
     default: return "rowq maintains it, so leave it out";
     }

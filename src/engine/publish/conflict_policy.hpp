@@ -7,11 +7,11 @@
 
 namespace rowq::detail {
 
-// A job in slot 0, 1 or 2 of a unique key; see sql/push/unique_keys.hpp.
+// A job with rank 0, 1 or 2 of a unique key; see sql/push/unique_keys.hpp.
 struct ExistingJob {
     Id id;
     std::string key = {};
-    std::size_t slot = 0;
+    std::size_t rank = 0;
     bool running = false;
     bool ending = false; // it has ended, is being cancelled, or will expire instead of starting
     // It may never do its work from the beginning again: it has stored steps, may have crashed on
@@ -22,14 +22,14 @@ struct ExistingJob {
         false; // only the caller sees it: it is uncommitted, or left in an old snapshot
     bool gone = false;
 
-    [[nodiscard]] bool deferred() const noexcept { return slot > 0; }
+    [[nodiscard]] bool deferred() const noexcept { return rank > 0; }
 };
 
 struct ConflictDecision {
     const ExistingJob* kept = nullptr; // stands in for the new job, which is then not inserted
-    int slot = 0;                      // of the new job
+    int rank = 0;                      // of the new job
     std::vector<const ExistingJob*> replaced = {};
-    std::vector<const ExistingJob*> set_aside = {}; // deferred jobs that must give up their slot
+    std::vector<const ExistingJob*> set_aside = {}; // deferred jobs that must give up their rank
 };
 
 // `existing` has the jobs of one key, the deferred ones last. The result points into it.

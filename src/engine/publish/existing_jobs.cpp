@@ -15,7 +15,7 @@ ExistingJobs::Jobs ExistingJobs::find(db::Transaction& in, Keys keys, Search sea
     constexpr std::size_t keys_per_read = 512;
     const auto& settings = inserts_.settings.front();
     const bool is_first = search == Search::first, keeps = policy_ == OnConflict::keep;
-    // An insert that skips conflicts finds the jobs in slot 0 more cheaply than a read. But a job
+    // An insert that skips conflicts finds the jobs with rank 0 more cheaply than a read. But a job
     // that is then deferred is inserted after the others, so this is only for jobs without an order.
     const sql::KeyLookup latest{
         .only_deferred = is_first && keeps && can_.on_conflict && !asks_broker() &&
@@ -42,7 +42,7 @@ ExistingJobs::Jobs ExistingJobs::find(db::Transaction& in, Keys keys, Search sea
         job.only_callers = true;
         if (!committed.contains(job.id)) jobs.push_back(std::move(job));
     }
-    std::ranges::sort(jobs, {}, [](const auto& job) { return std::tie(job.key, job.slot); });
+    std::ranges::sort(jobs, {}, [](const auto& job) { return std::tie(job.key, job.rank); });
     return jobs;
 }
 
@@ -61,7 +61,7 @@ ExistingJobs::Jobs ExistingJobs::decode(const db::Result& rows, Keys keys) const
         jobs.push_back(
             {.id = std::move(*id),
              .key = std::move(key),
-             .slot = static_cast<std::size_t>(as_integer(row[2]).value_or(0)),
+             .rank = static_cast<std::size_t>(as_integer(row[2]).value_or(0)),
              .running = as_bool(row[3]) == true,
              .ending = as_bool(row[4]) == true,
              .marker = lifecycle::Marker::in(row[5])});
@@ -99,7 +99,7 @@ std::vector<ExistingJob*> ExistingJobs::fail_to_lock(
         sql::lock_waiting_job(t_, 2, false)};
     std::vector<db::Call> calls;
     for (const auto* job : jobs)
-        calls.push_back(query::bind(locks.at(job->slot), {.id = job->id, .key = job->key}));
+        calls.push_back(query::bind(locks.at(job->rank), {.id = job->id, .key = job->key}));
     const auto results = in.run(calls);
     std::vector<ExistingJob*> failed;
     for (std::size_t i = 0; i < jobs.size(); ++i) {
@@ -150,7 +150,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
         // Such a job may end without a run. A new one with the same option takes that risk too.
         job.may_skip_work =
             (job.marker.expires_at && !options.expires) ||
-            (job.marker.has_parents && options.after.empty() && !options.after_group);
+            (job.marker.has_parents && options.after.empty() && !options.after_job_group);
         const bool is_followed =
             policy_ == OnConflict::follow && !job.running && !job.deferred() && !job.only_callers;
         if (job.gone || job.ending || (!is_followed && !job.marker.is_overdue(now))) continue;

@@ -61,7 +61,7 @@ private:
     const sql::TableSql t_{inserts_.t.dialect, table_.table, table_.catalog};
     const sql::Capabilities can_ = t_.dialect.capabilities();
     const bool claims_lock_rows_ = t_.uses(ClaimStrategy::row_lock) && !can_.single_writer;
-    std::set<std::pair<Id, bool>> missed_; // the jobs, and their slots, that could not be locked
+    std::set<std::pair<Id, bool>> missed_; // the jobs, and their ranks, that could not be locked
     std::optional<control::ClaimGuard> guard_;
 };
 

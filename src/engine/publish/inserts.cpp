@@ -77,7 +77,7 @@ Inserts::Chunk Inserts::chunk(
             auto wanted = columns.shape();
             wanted.per_job = per_job;
             wanted.shards = shards;
-            if (!keyed.empty()) wanted.slot = keyed[next].slot ? sql::Slot::given : sql::Slot::last;
+            if (!keyed.empty()) wanted.rank = keyed[next].rank ? sql::Rank::given : sql::Rank::last;
             if (wanted != shape) join();
             shape = std::move(wanted);
             single_row = &cache.get(*this, shape, 1);
@@ -90,9 +90,9 @@ Inserts::Chunk Inserts::chunk(
         auto values = columns.of_job(encode(index));
         if (!keyed.empty()) {
             const Value key = std::string(keyed[next].key);
-            const auto slot = keyed[next].slot;
-            values.insert(values.end(), {key, slot ? Value(*slot) : key});
-            if (!slot) values.push_back(key); // sql::last_slot() may use it twice
+            const auto rank = keyed[next].rank;
+            values.insert(values.end(), {key, rank ? Value(*rank) : key});
+            if (!rank) values.push_back(key); // sql::last_rank() may use it twice
         }
         written.values = values;
         inputs.now = clock.now();

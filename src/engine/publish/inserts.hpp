@@ -35,11 +35,11 @@ struct Inserts {
         PushOptions options;
         ColumnValues columns;
     };
-    // The job at `index` of the push, with its unique key. Without a slot, it gets sql::last_slot().
+    // The job at `index` of the push, with its unique key. Without a rank, it gets sql::last_rank().
     struct KeyedRow {
         std::size_t index;
         std::string_view key;
-        std::optional<std::int64_t> slot = {};
+        std::optional<std::int64_t> rank = {};
     };
     // The calls of one round trip.
     struct Chunk {

@@ -36,8 +36,8 @@ PushOptions merged_options(PushOptions own, const PushOptions& common) {
     if (own.trace.traceparent.empty()) own.trace = common.trace;
     if (!own.keep_result) own.keep_result = common.keep_result;
     if (own.after.empty()) own.after = common.after;
-    if (!own.after_group) own.after_group = common.after_group;
-    if (!own.group) own.group = common.group;
+    if (!own.after_job_group) own.after_job_group = common.after_job_group;
+    if (!own.job_group) own.job_group = common.job_group;
     if (!own.expires) own.expires = common.expires;
     own.run_anyway |= common.run_anyway;
     own.columns.insert(common.columns.begin(), common.columns.end());
@@ -469,8 +469,8 @@ void PublisherCore::wake() const {
 }
 
 InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
-    if (options.keep_result || options.group || options.after_group || !options.after.empty() ||
-        options.expires)
+    if (options.keep_result || options.job_group || options.after_job_group ||
+        !options.after.empty() || options.expires)
         state_->reject(
             "one statement cannot push a job with a result, parents, a group or a deadline: push it through a ClientSession");
     const auto shape = state_->check(state_->queue, options, 1).columns.shape();

@@ -105,7 +105,7 @@ std::vector<PushResult> UniquePush::execute() {
 }
 
 // The common case in one round trip; on MySQL, a duplicate takes a second. In the caller's
-// REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_slot().
+// REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_rank().
 std::optional<PushResult> UniquePush::try_single_insert() {
     if (keys_.size() > 1 || !keeps_ || writes_after_insert() ||
         (!can_.on_conflict && transaction_.is_callers))
@@ -248,7 +248,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
     std::vector<db::Call> changes;
     std::vector<Inserts::KeyedRow> rows;
     std::map<lifecycle::Event, std::vector<control::StoredJob>> changed;
-    const auto group = inserts_.settings.front().options.group.value_or("");
+    const auto group = inserts_.settings.front().options.job_group.value_or("");
     auto next = jobs.begin(); // sorted like the entries
     for (auto& [key, entry] : entries_) {
         const auto first = next;
@@ -273,8 +273,8 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
             continue;
         }
         if (entry.outcome != PushOutcome::replaced)
-            entry.outcome = decision.slot > 0 ? PushOutcome::deferred : PushOutcome::inserted;
-        rows.push_back({entry.index, key, decision.slot});
+            entry.outcome = decision.rank > 0 ? PushOutcome::deferred : PushOutcome::inserted;
+        rows.push_back({entry.index, key, decision.rank});
     }
     const auto inspect = [&](const sql::Statement& select) {
         const std::array calls{query::bind(select, {})};
@@ -289,7 +289,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
     return rows;
 }
 
-// Leaves the keys whose slot is taken pending. Returns true if it has finished the transaction.
+// Leaves the keys whose rank is taken pending. Returns true if it has finished the transaction.
 bool UniquePush::insert(
     db::Transaction& in, std::span<const Inserts::KeyedRow> rows, bool may_finish) try {
     // On MySQL a conflict fails its statement. The caller's transaction goes on after that, so it

@@ -1,4 +1,4 @@
-// Applies a conflict policy to the jobs of one push. See sql/push/unique_keys.hpp for the slots.
+// Applies a conflict policy to the jobs of one push. See sql/push/unique_keys.hpp for the ranks.
 #pragma once
 
 #include "engine/control/transitions.hpp"

@@ -63,11 +63,11 @@ Subscription Broker::add(
     return detail::Access::make<Subscription>(std::move(options));
 }
 
-Subscription Broker::add_all_groups(
+Subscription Broker::add_all_fifo_groups(
     const detail::Description& description, bool row_mode, detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
     detail::TableSpec table(description);
-    table.read_all_groups();
+    table.read_all_fifo_groups();
     owned_core(*core_).add({std::move(table), {}, row_mode, std::move(handler), options});
     return detail::Access::make<Subscription>(std::move(options));
 }

@@ -15,17 +15,17 @@ constexpr std::chrono::milliseconds inspection_interval{100};
 // jobs, one of them stands in. If others are still pending then, the job only suspends again.
 Branches::Waits merged_waits(const std::list<Branches::Waits>& branches) {
     if (branches.size() == 1) return branches.front();
-    std::map<std::string, sql::Wait> by_scope;
+    std::map<std::string, sql::Wait> by_owner;
     for (const auto& waits : branches) {
         for (const auto& wait : waits) {
             if (wait.relation == sql::Wait::Relation::awaits && &wait != &waits.back()) continue;
-            auto& kept = by_scope.try_emplace(wait.scope, wait).first->second;
+            auto& kept = by_owner.try_emplace(wait.owner, wait).first->second;
             if (wait.until && (!kept.until || wait.until < kept.until)) kept.until = wait.until;
             kept.relation = sql::Wait::Relation::awaits_any;
         }
     }
     Branches::Waits all;
-    for (auto& one : by_scope) all.push_back(std::move(one.second));
+    for (auto& one : by_owner) all.push_back(std::move(one.second));
     return all;
 }
 
@@ -140,7 +140,7 @@ Branches::Waits Branches::waits(Timestamp now) const {
         (1U << (2U * static_cast<unsigned>(patience_.earlier_cutoffs))) - 1);
     return merged_waits(
         {waits_,
-         {{.scope = sql::scope::of(sql::scope::sleep, "unfinished branch"),
+         {{.owner = sql::owner::of(sql::owner::sleep, "unfinished branch"),
            .until = now + pause}}});
 }
 

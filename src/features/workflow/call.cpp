@@ -17,7 +17,8 @@ Call::Call(
         store.reject("a step cannot contain another step or a wait: put them one after the other");
     run->branches.begin_call(branch);
     try {
-        if (type != StepName::Type::jobs && type != StepName::Type::group) store.require_steps();
+        if (type != StepName::Type::jobs && type != StepName::Type::job_group)
+            store.require_steps();
         // The uses of one name are told apart by their order, which parallel calls do not have.
         const bool has_own_answer = type == StepName::Type::step || record.name.deadline();
         has_name_ = has_own_answer && run->take_name(type, record.name.name);
@@ -72,7 +73,7 @@ void Call::wait(std::vector<Wait> waits) const {
 
 void Call::sleep_until(Timestamp time) const {
     while (time > store.now())
-        wait({{.scope = scope::of(scope::sleep, record.name.name), .until = time}});
+        wait({{.owner = owner::of(owner::sleep, record.name.name), .until = time}});
 }
 
 void require_waiting(const Run& run) {

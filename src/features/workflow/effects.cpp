@@ -33,7 +33,7 @@ void add_result(
     const bool is_revived = state == ResultState::pending;
     if (auto error = fixed_error(transition)) details.value = std::move(error);
     const Promise result{
-        .scope = scope::of(scope::job, rowq::to_string(job.id)),
+        .owner = owner::of(owner::job, rowq::to_string(job.id)),
         .state = state,
         .value = std::move(details.value),
         .changed_at = now,
@@ -42,13 +42,13 @@ void add_result(
         .queue = is_revived ? "" : job.queue, // a redrive also applies in a dead-letter queue
         .note = std::move(details.note)};
     effects.push_back(Store::insert(sql.resolve_promises, result));
-    wake_waiters(store, result.scope, effects);
-    const auto& group = job.marker.group;
+    wake_waiters(store, result.owner, effects);
+    const auto& group = job.marker.job_group;
     if (group.empty()) return;
-    wake_waiters(store, scope::of(scope::group, group), effects);
+    wake_waiters(store, owner::of(owner::job_group, group), effects);
     if (transition.effects.leaves_job_group)
         effects.push_back(
-            store.bound(sql.leave_group({.scope = result.scope, .group = group}, now)));
+            store.bound(sql.leave_job_group({.owner = result.owner, .job_group = group}, now)));
 }
 
 // A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.

@@ -15,12 +15,12 @@ using sql::WorkflowSql;
 namespace {
 
 bool has_parents(const PushOptions& options) {
-    return !options.after.empty() || options.after_group;
+    return !options.after.empty() || options.after_job_group;
 }
 
 bool is_plain(const PushOptions& options) {
-    return !options.keep_result && !options.group && !has_parents(options) && !options.run_anyway &&
-           !options.expires;
+    return !options.keep_result && !options.job_group && !has_parents(options) &&
+           !options.run_anyway && !options.expires;
 }
 
 std::optional<Id> job_of_running_step(std::string_view table) {
@@ -53,20 +53,20 @@ public:
         Names dependents;
         for (const auto& job : jobs) {
             const auto& plan = plan_of(job);
-            if (!plan.marker.group.empty()) groups.insert(plan.marker.group);
+            if (!plan.marker.job_group.empty()) groups.insert(plan.marker.job_group);
             parents.insert(plan.parents.begin(), plan.parents.end());
             if (plan.marker.has_parents) dependents.push_back(store_->key_of(job.id));
         }
         Effects effects;
-        for (const auto& group : groups) join_group(in, group);
-        const Names parent_scopes(parents.begin(), parents.end());
+        for (const auto& group : groups) join_job_group(in, group);
+        const Names parent_owners(parents.begin(), parents.end());
         // A promise under such a parent's id is that of an earlier job.
-        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_scopes))
+        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_owners))
             store_->reject_unknown(plain);
-        const auto known = hold(in, parent_scopes);
+        const auto known = hold(in, parent_owners);
         for (const auto& one : parents) {
             if (!known.contains(one) ||
-                (one.starts_with(scope::group) && known.at(one).state == ResultState::deleted))
+                (one.starts_with(owner::job_group) && known.at(one).state == ResultState::deleted))
                 store_->reject_unknown(one);
         }
         for_each_page(dependents, [&](auto page) { // left by earlier jobs with these ids
@@ -86,17 +86,17 @@ public:
 
     // The job group would not wait for an existing job that is not its member.
     void check_duplicates(db::Transaction& in, std::span<const Id> kept) override {
-        const auto& group = plans_.front().marker.group;
+        const auto& group = plans_.front().marker.job_group;
         if (group.empty()) return;
-        Names scopes;
-        for (const auto& id : kept) scopes.push_back(scope::of(scope::job, store_->key_of(id)));
-        auto known = hold(in, scopes);
-        for (const auto& one : scopes) {
-            if (known[one].group != group)
+        Names owners;
+        for (const auto& id : kept) owners.push_back(owner::of(owner::job, store_->key_of(id)));
+        auto known = hold(in, owners);
+        for (const auto& one : owners) {
+            if (known[one].job_group != group)
                 store_->reject(fmt::format(
                     "job {} has this unique key but is not a member of the job group \"{}\", which would "
                     "not wait for it: put the group's name into the key",
-                    scope::subject(one), group));
+                    owner::subject(one), group));
         }
     }
 
@@ -105,7 +105,7 @@ public:
 private:
     struct Plan {
         Marker marker = {};
-        Names parents = {}; // scopes
+        Names parents = {}; // owners
         Wait::Relation relation = {};
         Timestamp due_at = {};
         std::string queue = {}, kind = {};
@@ -128,7 +128,7 @@ private:
         if (options.keep_result)
             store_->check_duration("the time to keep a result", *options.keep_result);
         if (options.expires) store_->require_steps();
-        for (const auto& group : {options.group, options.after_group}) {
+        for (const auto& group : {options.job_group, options.after_job_group}) {
             if (group) store_->check_name("a job group", *group);
         }
         if (options.run_anyway && !has_parents(options))
@@ -139,7 +139,7 @@ private:
         if (options.after.size() > max_parents)
             store_->reject(
                 fmt::format("a job can have at most {} parents: use a job group", max_parents));
-        if (options.group && options.group == options.after_group)
+        if (options.job_group && options.job_group == options.after_job_group)
             store_->reject("a job cannot wait for a group of which it is a member");
         if (!options.run_anyway && !table.has_dead_state())
             store_->reject(
@@ -153,9 +153,9 @@ private:
         Plan plan{
             .marker =
                 {.keep_result = options.keep_result,
-                 .result_is_optional = options.group && !options.keep_result,
+                 .result_is_optional = options.job_group && !options.keep_result,
                  .has_parents = has_parents(options),
-                 .group = options.group.value_or("")},
+                 .job_group = options.job_group.value_or("")},
             .relation = options.run_anyway ? Wait::Relation::after_any : Wait::Relation::after,
             .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_time(options), now_),
             .queue = settings.queue,
@@ -166,21 +166,21 @@ private:
             plan.marker.table = sql::lower(store_->described().relation());
         }
         for (const auto& parent : options.after) {
-            auto name = scope::of(scope::job, store_->key_of(parent));
+            auto name = owner::of(owner::job, store_->key_of(parent));
             if (std::ranges::count(plan.parents, name) == 0)
                 plan.parents.push_back(std::move(name));
         }
-        if (options.after_group)
-            plan.parents.push_back(scope::of(scope::group, *options.after_group));
+        if (options.after_job_group)
+            plan.parents.push_back(owner::of(owner::job_group, *options.after_job_group));
         return plan;
     }
 
     // A member that adds others is pending until they have been committed, so its group cannot be
     // complete in between.
-    void join_group(db::Transaction& in, const std::string& name) const {
-        const Names key{scope::of(scope::group, name)};
+    void join_job_group(db::Transaction& in, const std::string& name) const {
+        const Names key{owner::of(owner::job_group, name)};
         const Effects calls{
-            store_->open_group(name),
+            store_->open_job_group(name),
             store_->bound(sql_.select_promises(key, false, WorkflowSql::Lock::shared))};
         const auto found = WorkflowSql::read_promises(in.run(claim::effect_calls(calls))[1]);
         const auto state = found.empty() ? ResultState::deleted : found.front().state;
@@ -204,18 +204,18 @@ private:
 
     // Keeps retention away until the commit. On MySQL, the second read takes the locks, and also sees
     // the parents that are newer than the caller's snapshot.
-    [[nodiscard]] Promises hold(db::Transaction& in, Names scopes) const {
+    [[nodiscard]] Promises hold(db::Transaction& in, Names owners) const {
         Promises known;
         const auto read = [&](WorkflowSql::Lock lock) {
-            for_each_page(scopes, [&](auto page) {
+            for_each_page(owners, [&](auto page) {
                 for (const auto& one : page) known.erase(one);
                 for (const auto& one : WorkflowSql::read_promises(
                          store_->read(in, sql_.select_promises(page, false, lock))))
-                    known[one.scope] = one;
+                    known[one.owner] = one;
             });
         };
         read(WorkflowSql::Lock::against_deletion);
-        std::erase_if(scopes, [&](const std::string& one) {
+        std::erase_if(owners, [&](const std::string& one) {
             return known.contains(one) && known.at(one).state == ResultState::pending;
         });
         if (const auto can = sql_.table().dialect.capabilities();
@@ -230,12 +230,12 @@ private:
         const auto now = store_->now();
         effects.push_back(Store::insert(
             sql_.replace_promises, Promise{
-                                       .scope = scope::of(scope::job, store_->key_of(job.id)),
+                                       .owner = owner::of(owner::job, store_->key_of(job.id)),
                                        .changed_at = now,
                                        .keep = *plan.marker.keep_result,
                                        .check_at = now + default_keep_result,
                                        .ordinal = store_->next_serial(),
-                                       .group = plan.marker.group,
+                                       .job_group = plan.marker.job_group,
                                        .queue = plan.queue,
                                        .kind = plan.kind}));
     }
@@ -244,7 +244,7 @@ private:
         const auto& plan = plan_of(job);
         if (plan.parents.empty()) return;
         const bool is_ready = std::ranges::all_of(plan.parents, [&](const std::string& one) {
-            return one.starts_with(scope::job) && known.at(one).state == ResultState::done;
+            return one.starts_with(owner::job) && known.at(one).state == ResultState::done;
         });
         Wait wait{
             .job = store_->key_of(job.id),
@@ -253,9 +253,9 @@ private:
             .due_at = plan.due_at,
             .check_at = is_ready ? now_ + recheck_interval : never_checked};
         for (const auto& parent : plan.parents) {
-            if (parent == scope::of(scope::job, wait.job))
+            if (parent == owner::of(owner::job, wait.job))
                 store_->reject("a job cannot be its own parent");
-            wait.scope = parent;
+            wait.owner = parent;
             ++wait.ordinal;
             effects.push_back(Store::insert(sql_.replace_waits, wait));
         }
@@ -263,7 +263,7 @@ private:
             return effects.push_back(store_->bound(
                 sql_.change_job(lifecycle::State::due), {.id = job.id, .due_at = plan.due_at}));
         recheck_job(*store_, wait.job, effects);
-        if (rechecks_.size() < page_size) rechecks_.insert(scope::of(recheck_prefix, wait.job));
+        if (rechecks_.size() < page_size) rechecks_.insert(owner::of(recheck_prefix, wait.job));
     }
 
     // A job that pushes children in a step may await them much later.
@@ -273,10 +273,10 @@ private:
         for (const auto& job : jobs) {
             const auto& marker = plan_of(job).marker;
             if (!marker.keep_result) continue;
-            wait.scope = marker.group.empty() ? scope::of(scope::job, store_->key_of(job.id))
-                                              : scope::of(scope::group, marker.group);
+            wait.owner = marker.job_group.empty() ? owner::of(owner::job, store_->key_of(job.id))
+                                                  : owner::of(owner::job_group, marker.job_group);
             wait.ordinal = store_->next_serial();
-            if (linked.insert(wait.scope).second)
+            if (linked.insert(wait.owner).second)
                 effects.push_back(Store::insert(sql_.add_waits, wait));
         }
     }

@@ -58,20 +58,20 @@ Reader::WaitingJobs Reader::waits_and_jobs(const Names& keys) {
 }
 
 std::set<std::string> Reader::started(const StoredJobs& jobs) {
-    Names scopes;
-    for (const auto& job : jobs) scopes.push_back(scope::of(scope::steps, job.first));
+    Names owners;
+    for (const auto& job : jobs) owners.push_back(owner::of(owner::steps, job.first));
     std::set<std::string> found;
-    for (const auto& step : stored(scopes, false)) {
-        const auto job = jobs.find(scope::subject(step.scope));
+    for (const auto& step : stored(owners, false)) {
+        const auto job = jobs.find(owner::subject(step.owner));
         if (job != jobs.end() && StepName::may_belong_to(step.name, job->second.incarnation))
             found.insert(job->first);
     }
     return found;
 }
 
-std::vector<Promise> Reader::stored(const Names& scopes, bool with_values) {
+std::vector<Promise> Reader::stored(const Names& owners, bool with_values) {
     std::vector<Promise> found;
-    for_each_page(scopes, [&](auto page) {
+    for_each_page(owners, [&](auto page) {
         auto some = WorkflowSql::read_promises(read(sql_.select_promises(page, with_values)));
         std::ranges::move(some, std::back_inserter(found));
     });
@@ -114,27 +114,27 @@ void Reader::compare_with_jobs(std::span<Promise> promises, bool with_values) {
     std::map<std::string, Promise*> open;
     Names keys, differing;
     for (auto& one : promises) {
-        if (!one.scope.starts_with(scope::job) || one.state == ResultState::done ||
+        if (!one.owner.starts_with(owner::job) || one.state == ResultState::done ||
             one.state == ResultState::dropped)
             continue;
-        open[one.scope] = &one;
-        keys.push_back(scope::subject(one.scope));
+        open[one.owner] = &one;
+        keys.push_back(owner::subject(one.owner));
     }
     const auto rows = jobs(keys);
     Promises wanted;
     for (const auto& [name, promise] : open) {
-        const auto row = rows.find(scope::subject(name));
+        const auto row = rows.find(owner::subject(name));
         const bool exists = row != rows.end() && keeps_result(row->second.marker);
         if (auto other = corrected(*promise, exists ? &row->second : nullptr))
             wanted[differing.emplace_back(name)] = std::move(*other);
     }
     for (auto& current : stored(differing, with_values)) {
-        Promise& promise = *open.at(current.scope);
-        const Promise& other = wanted.at(current.scope);
+        Promise& promise = *open.at(current.owner);
+        const Promise& other = wanted.at(current.owner);
         if (current.state != promise.state || current.changed_at != promise.changed_at) {
             promise = std::move(current);
         } else if (other.state != ResultState::deleted || sees_all_jobs()) {
-            corrections_[other.scope] = {promise.state, other};
+            corrections_[other.owner] = {promise.state, other};
             promise = other;
         }
     }
@@ -144,21 +144,21 @@ void Reader::add_corrections(Effects& effects) const {
     for (const auto& [name, correction] : corrections_) {
         effects.push_back(store_.bound(sql_.change_state(correction.wanted, correction.stored)));
         wake_waiters(store_, name, effects);
-        if (const auto& group = correction.wanted.group; !group.empty())
-            wake_waiters(store_, scope::of(scope::group, group), effects);
+        if (const auto& group = correction.wanted.job_group; !group.empty())
+            wake_waiters(store_, owner::of(owner::job_group, group), effects);
     }
 }
 
-Promises Reader::promises(const Names& scopes, bool with_values) {
-    const std::set distinct(scopes.begin(), scopes.end());
+Promises Reader::promises(const Names& owners, bool with_values) {
+    const std::set distinct(owners.begin(), owners.end());
     auto found = stored({distinct.begin(), distinct.end()}, with_values);
     compare_with_jobs(found, with_values);
-    Promises by_scope;
+    Promises by_owner;
     for (auto& one : found) {
-        auto& entry = by_scope[one.scope];
+        auto& entry = by_owner[one.owner];
         entry = std::move(one);
     }
-    return by_scope;
+    return by_owner;
 }
 
 // promises() has already compared the pending ones with their rows.
@@ -170,10 +170,10 @@ void Reader::omit_reused_ids(Promises& promises) {
     for (const auto& name : jobs_without_result(ended)) promises.erase(name);
 }
 
-Names Reader::jobs_without_result(const Names& scopes) {
+Names Reader::jobs_without_result(const Names& owners) {
     Names keys, found;
-    for (const auto& one : scopes) {
-        if (one.starts_with(scope::job)) keys.push_back(scope::subject(one));
+    for (const auto& one : owners) {
+        if (one.starts_with(owner::job)) keys.push_back(owner::subject(one));
     }
     for_each_page(ids_of(keys), [&](auto page) {
         const auto select = sql_.select_markers(page);
@@ -181,7 +181,7 @@ Names Reader::jobs_without_result(const Names& scopes) {
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto id = query::decode_id(select, rows.at(i, 0));
             if (id && !keeps_result(Marker::in(rows.at(i, 1))))
-                found.push_back(scope::of(scope::job, rowq::to_string(*id)));
+                found.push_back(owner::of(owner::job, rowq::to_string(*id)));
         }
     });
     return found;
@@ -197,7 +197,7 @@ std::vector<Promise> Reader::unsuccessful_members(const std::string& group, std:
     compare_with_jobs(members);
     // A member that has ended since then may have added others, so the result stays one snapshot.
     for (std::size_t i = 0; i < members.size(); ++i) {
-        if (!was_corrected(members[i].scope)) members[i] = as_stored[i];
+        if (!was_corrected(members[i].owner)) members[i] = as_stored[i];
     }
     return members;
 }
@@ -211,34 +211,34 @@ std::optional<Promise> Reader::find_blocking_member(const std::string& group) {
 
 // Members update no shared counter, which would serialise them. One pending or failed member is enough
 // to judge a group, unless its promise turns out to be out of date.
-Promises Reader::blocking_members(const Names& group_scopes) {
+Promises Reader::blocking_members(const Names& group_owners) {
     Promises by_group;
     Names members;
-    for_each_page(group_scopes, [&](auto page) {
+    for_each_page(group_owners, [&](auto page) {
         const auto rows = read(sql_.blocking_members(page));
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto member = as_text(rows.at(i, 1));
             if (!member) continue;
             by_group[as_text(rows.at(i, 0)).value_or("")] = {
-                .scope = members.emplace_back(member->substr(1)),
+                .owner = members.emplace_back(member->substr(1)),
                 .state = static_cast<ResultState>(member->front() - '0')};
         }
     });
     static_cast<void>(promises(members));
-    for (const auto& group : group_scopes) {
-        if (!by_group.contains(group) || !was_corrected(by_group[group].scope)) continue;
+    for (const auto& group : group_owners) {
+        if (!by_group.contains(group) || !was_corrected(by_group[group].owner)) continue;
         by_group.erase(group);
-        if (auto member = find_blocking_member(scope::subject(group)))
+        if (auto member = find_blocking_member(owner::subject(group)))
             by_group[group] = std::move(*member);
     }
     return by_group;
 }
 
-Promises Reader::outcomes(const Names& scopes) {
-    auto found = promises(scopes);
+Promises Reader::outcomes(const Names& owners) {
+    auto found = promises(owners);
     Names closed;
     for (const auto& [name, group] : found) {
-        if (name.starts_with(scope::group) && group.state != ResultState::pending)
+        if (name.starts_with(owner::job_group) && group.state != ResultState::pending)
             closed.push_back(name);
     }
     for (const auto& [name, member] : blocking_members(closed)) {
@@ -248,24 +248,24 @@ Promises Reader::outcomes(const Names& scopes) {
         } else if (group.state == ResultState::done) {
             group.state = ResultState::dead;
             group.value = fmt::format(
-                "its member {} is {}", scope::subject(member.scope), rowq::to_string(member.state));
+                "its member {} is {}", owner::subject(member.owner), rowq::to_string(member.state));
         }
     }
     return found;
 }
 
-std::vector<JobResult> Reader::results(const Names& scopes, const Promises& found) {
+std::vector<JobResult> Reader::results(const Names& owners, const Promises& found) {
     std::vector<JobResult> all;
-    for (const auto& one : scopes) {
+    for (const auto& one : owners) {
         if (!found.contains(one)) store_.reject_unknown(one);
         all.push_back(store_.result_of(found.at(one)));
     }
     return all;
 }
 
-std::vector<JobResult> Reader::group_results(const std::string& name) {
+std::vector<JobResult> Reader::job_group_results(const std::string& name) {
     auto members = WorkflowSql::read_promises(read(sql_.select_members(name, true)));
-    if (members.empty()) static_cast<void>(group(name));
+    if (members.empty()) static_cast<void>(job_group(name));
     compare_with_jobs(members, true);
     std::ranges::sort(members, {}, &Promise::ordinal);
     std::vector<JobResult> all;
@@ -273,8 +273,8 @@ std::vector<JobResult> Reader::group_results(const std::string& name) {
     return all;
 }
 
-GroupStatus Reader::group(const std::string& name) {
-    const auto key = scope::of(scope::group, name);
+JobGroupStatus Reader::job_group(const std::string& name) {
+    const auto key = owner::of(owner::job_group, name);
     const auto own = stored({key}, false);
     if (own.empty() || own.front().state == ResultState::deleted) store_.reject_unknown(key);
     return census(own.front()).status;
@@ -284,7 +284,7 @@ GroupStatus Reader::group(const std::string& name) {
 Reader::Census Reader::census(const Promise& group) {
     using enum ResultState;
     Census found{
-        {scope::subject(group.scope), group.state != pending, group.state == cancelled},
+        {owner::subject(group.owner), group.state != pending, group.state == cancelled},
         group.changed_at};
     auto& status = found.status;
     const auto count_of = [&](ResultState state) -> std::int64_t& {
@@ -308,7 +308,7 @@ Reader::Census Reader::census(const Promise& group) {
     }
     for (const auto& member : members) {
         if (member.state == pending && found.pending_members.size() < page_size)
-            found.pending_members.push_back(member.scope);
+            found.pending_members.push_back(member.owner);
     }
     return found;
 }

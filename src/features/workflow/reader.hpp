@@ -29,23 +29,23 @@ public:
     [[nodiscard]] std::set<std::string> started(const StoredJobs& jobs);
 
     // Returns those that exist. Not for steps.
-    [[nodiscard]] Promises promises(const Names& scopes, bool with_values = false);
+    [[nodiscard]] Promises promises(const Names& owners, bool with_values = false);
     // Like promises(), but a group is `pending` until it is complete, and `done` only if it has
     // succeeded. Otherwise its value says why not.
-    [[nodiscard]] Promises outcomes(const Names& scopes);
+    [[nodiscard]] Promises outcomes(const Names& owners);
     // Removes the results whose id now belongs to a job that keeps none, as after TRUNCATE. Use it
     // where a user names a job. A wait still means the job that had the id when the wait began.
     void omit_reused_ids(Promises& promises);
-    // Returns the scopes whose job is in the table and keeps no result.
-    [[nodiscard]] Names jobs_without_result(const Names& scopes);
+    // Returns the owners whose job is in the table and keeps no result.
+    [[nodiscard]] Names jobs_without_result(const Names& owners);
 
     // These three throw `not_found`.
-    [[nodiscard]] std::vector<JobResult> results(const Names& scopes, const Promises& found);
-    [[nodiscard]] std::vector<JobResult> group_results(const std::string& name);
-    [[nodiscard]] GroupStatus group(const std::string& name);
+    [[nodiscard]] std::vector<JobResult> results(const Names& owners, const Promises& found);
+    [[nodiscard]] std::vector<JobResult> job_group_results(const std::string& name);
+    [[nodiscard]] JobGroupStatus job_group(const std::string& name);
 
     struct Census {
-        GroupStatus status;
+        JobGroupStatus status;
         Timestamp changed_at;       // when the group or a member last did
         Names pending_members = {}; // the newest few hundred
     };
@@ -53,8 +53,8 @@ public:
     // Returns a pending member, or else a failed one, after reading all members that are not done.
     [[nodiscard]] std::optional<Promise> find_blocking_member(const std::string& group);
 
-    [[nodiscard]] bool was_corrected(const std::string& scope) const {
-        return corrections_.contains(scope);
+    [[nodiscard]] bool was_corrected(const std::string& owner) const {
+        return corrections_.contains(owner);
     }
     // Adds the statements that store the corrections so far, and that wake their waiters.
     void add_corrections(Effects& effects) const;
@@ -66,20 +66,20 @@ private:
     };
 
     [[nodiscard]] std::vector<Id> ids_of(const Names& keys) const;
-    [[nodiscard]] std::vector<Promise> stored(const Names& scopes, bool with_values);
+    [[nodiscard]] std::vector<Promise> stored(const Names& owners, bool with_values);
     [[nodiscard]] bool keeps_result(const Marker& marker) const;
     [[nodiscard]] std::optional<Promise> corrected(
         const Promise& promise, const StoredJob* job) const;
     void compare_with_jobs(std::span<Promise> promises, bool with_values = false);
     [[nodiscard]] std::vector<Promise> unsuccessful_members(
         const std::string& group, std::size_t limit);
-    [[nodiscard]] Promises blocking_members(const Names& group_scopes);
+    [[nodiscard]] Promises blocking_members(const Names& group_owners);
 
     Store& store_;
     db::Transaction* in_;
     const sql::WorkflowSql& sql_ = store_.statements();
     std::optional<bool> sees_all_jobs_;
-    std::map<std::string, Correction> corrections_; // by scope
+    std::map<std::string, Correction> corrections_; // by owner
 };
 
 } // namespace rowq::detail::workflow

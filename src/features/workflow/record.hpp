@@ -14,14 +14,14 @@ struct StepName {
         sleep = 'z',          // the end of the sleep
         event = 'e',          // the event's value, or NULL after the timeout
         signal = 'm',         // likewise
-        any = 'r',            // the fields scope and value of the winner, or NULL after the timeout
+        any = 'r',            // the fields owner and value of the winner, or NULL after the timeout
         event_deadline = 'd', // the time at which the wait with the same name times out
         signal_deadline = 'M',
         any_deadline = 'R',
         // A job that is done stays done, so these three are stored only if a job has failed.
         jobs = 'a',    // for each failed job, the fields id, state, end and error
         parents = 'f', // likewise
-        group = 'g',   // the fields cancelled, done and failed of GroupStatus
+        job_group = 'g',   // the fields cancelled, done and failed of JobGroupStatus
         start = 'b', // none: the job has started or was redriven, so its deadline no longer applies
         progress = 'p', // the latest attempt, other than the first, that has finished a step
         cutoffs = 'c',  // see Branches::cutoffs()
@@ -70,7 +70,7 @@ struct Record {
     bool follows_unrecorded_error =
         false; // the step ran in a `catch` that no step or wait had caused
 
-    // Leaves out the scope and the times; see Store::promise_of().
+    // Leaves out the owner and the times; see Store::promise_of().
     [[nodiscard]] sql::Promise encoded() const;
     [[nodiscard]] static std::optional<Record> decode(
         sql::Promise row); // empty for an invalid name

@@ -48,7 +48,7 @@ int read_renewed_attempts(Store& store, const Id& job, int attempt) try {
     const auto& sql = store.statements();
     for (const auto& row :
          WorkflowSql::read_promises(store.read_briefly(sql.select_promises_ending_in(
-             scope::of(scope::steps, key), progress_name("").text())))) {
+             owner::of(owner::steps, key), progress_name("").text())))) {
         const auto own = Reader(store).jobs({key});
         if (!own.empty() && row.name == progress_name(own.begin()->second.incarnation).text())
             return renewed_attempts(row.value, attempt);
@@ -75,9 +75,9 @@ Journal& Recorder::journal() {
 
 void Recorder::load() {
     const auto& sql = store_.statements();
-    const Names scopes{scope::of(scope::steps, store_.key_of(id_))};
+    const Names owners{owner::of(owner::steps, store_.key_of(id_))};
     const Effects reads{
-        store_.bound(sql.select_promises(scopes, true)), store_.bound(sql.select_jobs({&id_, 1}))};
+        store_.bound(sql.select_promises(owners, true)), store_.bound(sql.select_jobs({&id_, 1}))};
     const auto results =
         store_.database()->read(claim::effect_calls(reads), {.use = db::Use::application});
     const auto rows = store_.read_jobs(results[1]);

@@ -18,7 +18,7 @@ namespace {
 std::vector<Record> read_records(Store& store, Reader& reader, const std::string& job) {
     std::vector<Record> records;
     for (auto& row : WorkflowSql::read_promises(reader.read(
-             store.statements().select_promises(Names{scope::of(scope::steps, job)}, true)))) {
+             store.statements().select_promises(Names{owner::of(owner::steps, job)}, true)))) {
         auto record = Record::decode(std::move(row));
         if (record && !record->name.is_internal()) records.push_back(std::move(*record));
     }
@@ -38,9 +38,9 @@ void requeue_signals(
         std::string_view value = *wait->value;
         std::string signals;
         if (wait->name.type == StepName::Type::signal)
-            signals = scope::of_signals(wait->name.name, job);
+            signals = owner::of_signals(wait->name.name, job);
         if (wait->name.type == StepName::Type::any) signals = take_field(value);
-        if (!signals.starts_with(scope::signal)) continue;
+        if (!signals.starts_with(owner::signal)) continue;
         if (!first_ordinals.contains(signals)) {
             for (const auto& first : WorkflowSql::read_promises(
                      reader.read(store.statements().select_first_promise(signals))))
@@ -63,7 +63,7 @@ void cut_wait_short(Store& store, Reader& reader, const std::string& job, Effect
     changes.push_back(Store::insert(
         sql.replace_waits, Wait{
                                .job = job,
-                               .scope = scope::of(scope::sleep, "redrive"),
+                               .owner = owner::of(owner::sleep, "redrive"),
                                .version = store.next_serial(),
                                .until = Timestamp()}));
 }
@@ -96,29 +96,29 @@ Rewind plan_rewind(Store& store, Reader reader, const std::string& job, const st
     return rewind;
 }
 
-Names children_of(Store& store, const Names& job_scopes, const std::set<std::string>& family) {
+Names children_of(Store& store, const Names& job_owners, const std::set<std::string>& family) {
     const auto& sql = store.statements();
     Names jobs;
-    for (const auto& one : job_scopes) jobs.push_back(scope::subject(one));
+    for (const auto& one : job_owners) jobs.push_back(owner::subject(one));
     std::set<std::string> found;
     for_each_page(jobs, [&](auto page) {
         for (const auto& wait : WorkflowSql::read_waits(store.read(sql.waits_of(page, false)))) {
             const bool is_work =
-                wait.scope.starts_with(scope::job) || wait.scope.starts_with(scope::group);
-            if (is_work && !wait.is_for_parent() && !family.contains(wait.scope))
-                found.insert(wait.scope);
+                wait.owner.starts_with(owner::job) || wait.owner.starts_with(owner::job_group);
+            if (is_work && !wait.is_for_parent() && !family.contains(wait.owner))
+                found.insert(wait.owner);
         }
     });
     Names children(found.begin(), found.end());
     std::set<std::string> spared;
     for_each_page(children, [&](auto page) {
         for (const auto& wait : WorkflowSql::read_waits(store.read(sql.active_waits_for(page)))) {
-            const auto waiter = scope::of(scope::job, wait.job);
+            const auto waiter = owner::of(owner::job, wait.job);
             if (wait.is_for_parent() || family.contains(waiter) || found.contains(waiter) ||
-                spared.contains(wait.scope))
+                spared.contains(wait.owner))
                 continue;
             for (const auto& row : Reader(store).jobs({wait.job})) {
-                if (!lifecycle::has_ended(row.second.state)) spared.insert(wait.scope);
+                if (!lifecycle::has_ended(row.second.state)) spared.insert(wait.owner);
             }
         }
     });
@@ -127,16 +127,16 @@ Names children_of(Store& store, const Names& job_scopes, const std::set<std::str
     return children;
 }
 
-void remove_from_group(Store& store, const std::string& group, const Id& member) {
+void remove_from_job_group(Store& store, const std::string& group, const Id& member) {
     store.check_name("a job group", group);
-    const auto job = store.key_of(member), changed = scope::of(scope::group, group);
-    Effects changes{store.bound(store.statements().leave_group(
-        {.scope = scope::of(scope::job, job), .group = group}, store.now()))};
+    const auto job = store.key_of(member), changed = owner::of(owner::job_group, group);
+    Effects changes{store.bound(store.statements().leave_job_group(
+        {.owner = owner::of(owner::job, job), .job_group = group}, store.now()))};
     wake_waiters(store, changed, changes);
     if (store.write(changes).front().affected == 0)
         store.reject(
             printable(fmt::format(
-                R"(job {} is not a member of the job group "{}": see "rowq group show")", job,
+                R"(job {} is not a member of the job group "{}": see "rowq job-group show")", job,
                 group)),
             ErrorCode::not_found);
     resolve_now(store, {changed});

@@ -15,11 +15,11 @@ struct Rewind {
 [[nodiscard]] Rewind plan_rewind(
     Store& store, Reader reader, const std::string& job, const std::string& step);
 
-// Returns the scopes of the jobs and groups that these jobs have pushed or awaited. Leaves out those in `family`,
+// Returns the owners of the jobs and groups that these jobs have pushed or awaited. Leaves out those in `family`,
 // and those for which the handler of a job outside it is waiting.
 [[nodiscard]] Names children_of(
-    Store& store, const Names& job_scopes, const std::set<std::string>& family);
+    Store& store, const Names& job_owners, const std::set<std::string>& family);
 
-void remove_from_group(Store& store, const std::string& group, const Id& member);
+void remove_from_job_group(Store& store, const std::string& group, const Id& member);
 
 } // namespace rowq::detail::workflow

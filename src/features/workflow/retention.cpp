@@ -12,12 +12,12 @@ using sql::WorkflowSql;
 
 namespace {
 
-// The scope whose promises are named after the job table's dead-letter tables. They never expire.
-constexpr const char* dead_letter_scope = "dead_letter_tables:";
+// The owner whose promises are named after the job table's dead-letter tables. They never expire.
+constexpr const char* dead_letter_owner = "dead_letter_tables:";
 // How often retention looks at a row that may be needed for a long time.
 constexpr std::chrono::hours idle_recheck_interval{24};
 
-// Scopes or jobs by the time of their next check, so that one statement postpones many.
+// Owners or jobs by the time of their next check, so that one statement postpones many.
 using Postponed = std::map<Timestamp, Names>;
 
 // Returns those of the jobs that are needed, with the time until which they are at least.
@@ -33,7 +33,7 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     add_rows("");
     bool sees_all = reader.sees_all_jobs();
     const auto dead_letter_tables = WorkflowSql::read_promises(
-        store.read(store.statements().select_promises(Names{dead_letter_scope}, false)));
+        store.read(store.statements().select_promises(Names{dead_letter_owner}, false)));
     for (const auto& table : dead_letter_tables) try {
             add_rows(table.name);
         } catch (const Error& error) {
@@ -41,11 +41,11 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
             sees_all &= error.cause() != ErrorCause::permission_denied; // or else it was dropped
         }
     if (!dead_letter_tables.empty()) add_rows(""); // a redrive may have moved a job back meanwhile
-    Names scopes;
-    for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, job));
-    const auto results = reader.promises(scopes);
+    Names owners;
+    for (const auto& job : jobs) owners.push_back(owner::of(owner::job, job));
+    const auto results = reader.promises(owners);
     for (std::size_t i = 0; i < jobs.size(); ++i) {
-        const auto found = results.find(scopes[i]);
+        const auto found = results.find(owners[i]);
         const Promise* result = found == results.end() ? nullptr : &found->second;
         if (!sees_all && (result == nullptr || result->state != ResultState::done))
             needed[jobs[i]] = now + idle_recheck_interval;
@@ -60,7 +60,7 @@ std::map<std::string, Timestamp> needed_groups(Store& store, Reader& reader, con
     std::map<std::string, Timestamp> needed;
     if (groups.empty()) return needed;
     const auto later = store.now() + idle_recheck_interval;
-    for (const auto& awaited : store.read_briefly(store.statements().needed_scopes(groups)).values)
+    for (const auto& awaited : store.read_briefly(store.statements().needed_owners(groups)).values)
         needed[as_text(awaited).value_or("")] = later;
     for (const auto& [name, group] : reader.outcomes(groups)) {
         if (group.state == ResultState::pending) needed[name] = later;
@@ -80,19 +80,19 @@ Timestamp event_needed_until(Store& store, const Promise& event, OldestJob& olde
 }
 
 // The members leave a page at a time. Only then is the name free for a new group.
-void dissolve_group(Store& store, const Promise& group) {
+void dissolve_job_group(Store& store, const Promise& group) {
     using enum ResultState;
     const auto& sql = store.statements();
     store.transact_briefly([&](db::Transaction& in) {
         const auto own = WorkflowSql::read_promises(store.read(
             in,
-            sql.select_promises({&group.scope, 1}, false, WorkflowSql::Lock::exclusive_or_skip)));
+            sql.select_promises({&group.owner, 1}, false, WorkflowSql::Lock::exclusive_or_skip)));
         if (own.empty() || own.front().state != deleted) return in.finish({});
         constexpr std::array states{pending, done, dropped, dead, cancelled, deleted, expired};
         Effects changes;
         for (const auto& member : WorkflowSql::read_promises(store.read(
-                 in, sql.sample_members(scope::subject(group.scope), states, page_size))))
-            changes.push_back(store.bound(sql.leave_group(member, store.now())));
+                 in, sql.sample_members(owner::subject(group.owner), states, page_size))))
+            changes.push_back(store.bound(sql.leave_job_group(member, store.now())));
         if (changes.size() < page_size) changes.push_back(store.bound(sql.remove(group)));
         return in.finish(claim::effect_calls(changes));
     });
@@ -100,24 +100,24 @@ void dissolve_group(Store& store, const Promise& group) {
 
 // A push locks the promises that its jobs will wait for. So it either comes first, and its waits are
 // seen here, or it finds the promise gone. Returns whether it has changed a row.
-bool delete_unless_awaited(Store& store, const Names& scopes, Timestamp now) {
+bool delete_unless_awaited(Store& store, const Names& owners, Timestamp now) {
     const auto& sql = store.statements();
     bool changed = false;
-    if (scopes.empty()) return false;
+    if (owners.empty()) return false;
     store.transact_briefly([&](db::Transaction& in) {
         const auto locked = WorkflowSql::read_promises(store.read(
-            in, sql.select_promises(scopes, false, WorkflowSql::Lock::exclusive_or_skip)));
+            in, sql.select_promises(owners, false, WorkflowSql::Lock::exclusive_or_skip)));
         std::set<std::string> awaited;
-        for (const auto& value : store.read(in, sql.needed_scopes(scopes)).values)
+        for (const auto& value : store.read(in, sql.needed_owners(owners)).values)
             awaited.insert(as_text(value).value_or(""));
         Effects changes;
         Names kept;
         for (auto promise : locked) {
             if (promise.check_at > now) continue;
             const auto state = std::exchange(promise.state, ResultState::deleted);
-            if (awaited.contains(promise.scope))
-                kept.push_back(promise.scope);
-            else if (promise.scope.starts_with(scope::group))
+            if (awaited.contains(promise.owner))
+                kept.push_back(promise.owner);
+            else if (promise.owner.starts_with(owner::job_group))
                 changes.push_back(store.bound(sql.change_state(promise, state)));
             else
                 changes.push_back(store.bound(sql.remove(promise)));
@@ -152,7 +152,7 @@ Timestamp OldestJob::pushed_at(Store& store) {
 claim::Effect register_dead_letter_table(Store& store, const std::string& name) {
     return Store::insert(
         store.statements().add_promises, Promise{
-                                             .scope = dead_letter_scope,
+                                             .owner = dead_letter_owner,
                                              .name = name,
                                              .state = ResultState::done,
                                              .check_at = never_checked});
@@ -164,14 +164,14 @@ bool prune_promises(Store& store, OldestJob& oldest_job) {
     const auto due =
         WorkflowSql::read_promises(store.read_briefly(sql.promises_to_check(now, page_size)));
     const auto is_of_job = [](const Promise& one) {
-        return one.scope.starts_with(scope::job) || one.scope.starts_with(scope::steps) ||
-               one.scope.starts_with(scope::signal);
+        return one.owner.starts_with(owner::job) || one.owner.starts_with(owner::steps) ||
+               one.owner.starts_with(owner::signal);
     };
     Names jobs, groups, unneeded;
     for (const auto& one : due) {
-        if (is_of_job(one)) jobs.push_back(scope::job_of(one.scope));
-        if (one.scope.starts_with(scope::group) && one.state != ResultState::deleted)
-            groups.push_back(one.scope);
+        if (is_of_job(one)) jobs.push_back(owner::job_of(one.owner));
+        if (one.owner.starts_with(owner::job_group) && one.state != ResultState::deleted)
+            groups.push_back(one.owner);
     }
     Reader reader(store);
     auto job_needed = needed_jobs(store, reader, jobs),
@@ -180,33 +180,33 @@ bool prune_promises(Store& store, OldestJob& oldest_job) {
     Effects changes;
     Postponed postponed;
     for (const auto& one : due) {
-        const bool is_group = one.scope.starts_with(scope::group);
+        const bool is_group = one.owner.starts_with(owner::job_group);
         if (is_group && one.state == ResultState::deleted) {
-            dissolve_group(store, one);
+            dissolve_job_group(store, one);
             dissolves = true;
             continue;
         }
-        const auto until = is_group             ? group_needed[one.scope]
-                           : !one.group.empty() ? now + default_keep_result
-                           : is_of_job(one)     ? job_needed[scope::job_of(one.scope)]
-                                                : event_needed_until(store, one, oldest_job);
+        const auto until = is_group                 ? group_needed[one.owner]
+                           : !one.job_group.empty() ? now + default_keep_result
+                           : is_of_job(one)         ? job_needed[owner::job_of(one.owner)]
+                                                    : event_needed_until(store, one, oldest_job);
         if (until > now)
-            postponed[until].push_back(one.scope);
+            postponed[until].push_back(one.owner);
         else if (one.name.empty())
-            unneeded.push_back(one.scope);
+            unneeded.push_back(one.owner);
         else
             changes.push_back(store.bound(sql.remove(one)));
     }
     reader.add_corrections(changes);
-    for (const auto& [until, scopes] : postponed)
-        changes.push_back(store.bound(sql.postpone_promises(scopes, now, until)));
+    for (const auto& [until, owners] : postponed)
+        changes.push_back(store.bound(sql.postpone_promises(owners, now, until)));
     store.write_briefly(changes);
     const bool changed = delete_unless_awaited(store, unneeded, now) || !changes.empty();
     return dissolves || (changed && due.size() == page_size);
 }
 
 void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now) {
-    std::ranges::sort(waits, {}, [](const Wait& one) { return std::tie(one.job, one.scope); });
+    std::ranges::sort(waits, {}, [](const Wait& one) { return std::tie(one.job, one.owner); });
     Names jobs;
     for (const auto& wait : waits) {
         if (wait.version <= 0) jobs.push_back(wait.job);

@@ -33,9 +33,9 @@ void Run::prepare() try {
 void Run::wait_for_parents() {
     parents_ = WorkflowSql::read_waits(store.read(store.statements().parent_waits_of(key)));
     std::ranges::sort(parents_, {}, &Wait::ordinal);
-    Names scopes;
-    for (const auto& wait : parents_) scopes.push_back(wait.scope);
-    if (judge(parents_, Reader(store).outcomes(scopes), store.now()).kind == Verdict::Kind::ready)
+    Names owners;
+    for (const auto& wait : parents_) owners.push_back(wait.owner);
+    if (judge(parents_, Reader(store).outcomes(owners), store.now()).kind == Verdict::Kind::ready)
         return;
     store.require_waiting();
     branches.suspend(parents_);
@@ -129,14 +129,14 @@ void Run::free_name(StepName::Type type, const std::string& name) {
     names_in_use_.erase({type, name});
 }
 
-void Run::note_receipt(const std::string& event_scope, std::int64_t position) {
+void Run::note_receipt(const std::string& event_owner, std::int64_t position) {
     const std::lock_guard lock(mutex_);
-    receipts_[event_scope] = position;
+    receipts_[event_owner] = position;
 }
 
 bool Run::has_received(const Promise& event) {
     const std::lock_guard lock(mutex_);
-    return receipts_.contains(event.scope) && receipts_.at(event.scope) >= event.ordinal;
+    return receipts_.contains(event.owner) && receipts_.at(event.owner) >= event.ordinal;
 }
 
 } // namespace rowq::detail::workflow

@@ -54,7 +54,7 @@ public:
     [[nodiscard]] bool take_name(StepName::Type type, const std::string& name);
     void free_name(StepName::Type type, const std::string& name);
     // An event's name can be used again once it has expired. A position after the event's ordinal tells them apart.
-    void note_receipt(const std::string& event_scope, std::int64_t position);
+    void note_receipt(const std::string& event_owner, std::int64_t position);
     [[nodiscard]] bool has_received(const Promise& event);
 
     // The run whose Workflow::step() the calling thread is in, if any.

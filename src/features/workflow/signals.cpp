@@ -11,14 +11,14 @@ namespace rowq::detail::workflow {
 
 using sql::WorkflowSql;
 
-std::string signal_scope(const Store& store, const std::string& job, std::string_view name) {
+std::string signal_owner(const Store& store, const std::string& job, std::string_view name) {
     constexpr std::size_t max_bytes = 250; // leaves room for the prefix in MySQL's column
     store.check_name("a signal", name);
     if (name.find('\n') != std::string_view::npos || name.size() + job.size() > max_bytes)
         store.reject(fmt::format(
             "the name of a signal must be one line, and have at most {} bytes together with the job's id",
             max_bytes));
-    return scope::of_signals(name, job);
+    return owner::of_signals(name, job);
 }
 
 Effects queue_signal(
@@ -28,7 +28,7 @@ Effects queue_signal(
         incarnation, StepName::Type::signal, 0, format_uuid(as_chars(generate_uuid()))};
     Effects changes{Store::insert(
         store.statements().add_promises, Promise{
-                                             .scope = signals,
+                                             .owner = signals,
                                              .name = name.text(),
                                              .state = ResultState::done,
                                              .value = std::move(value),
@@ -44,7 +44,7 @@ void send_signal(
     Store& store, db::Transaction& in, db::Transaction* jobs, const Id& job, std::string_view name,
     std::string_view value) {
     const auto& sql = store.statements();
-    const auto key = store.key_of(job), signals = signal_scope(store, key, name);
+    const auto key = store.key_of(job), signals = signal_owner(store, key, name);
     const auto id = query::canonical_id(sql.table(), job);
     const auto rows = Reader(store, jobs).jobs({key});
     const bool may_run = rows.empty()

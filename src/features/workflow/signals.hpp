@@ -1,6 +1,6 @@
 // Signals: messages to one job, which queue in order and are consumed once.
 //
-// The unconsumed signals of one job and name are the promises of one scope. A wait for that scope therefore ends
+// The unconsumed signals of one job and name are the promises of one owner. A wait for that owner therefore ends
 // exactly when there is a signal to consume, and needs no rule of its own. Consuming deletes the signal in the
 // transaction that records the wait's answer. Retention keeps signals as long as their job's steps.
 #pragma once
@@ -12,7 +12,7 @@ namespace rowq::detail::workflow {
 class Call;
 
 // `job` is the text of an id. Throws `invalid_config` for a bad name.
-[[nodiscard]] std::string signal_scope(
+[[nodiscard]] std::string signal_owner(
     const Store& store, const std::string& job, std::string_view name);
 
 // Returns the statements that queue a signal. Those with lower ordinals are consumed first.
@@ -25,7 +25,7 @@ void send_signal(
     Store& store, db::Transaction& in, db::Transaction* jobs, const Id& job, std::string_view name,
     std::string_view value);
 
-// Returns the oldest signal of a scope. Deletes those that were sent to an earlier job with the same id.
+// Returns the oldest signal of an owner. Deletes those that were sent to an earlier job with the same id.
 [[nodiscard]] std::optional<Promise> next_signal(
     Store& store, const std::string& signals, const std::string& incarnation);
 // Records `answer` for the call. Returns false, and changes nothing, if the signal is gone.

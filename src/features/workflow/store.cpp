@@ -142,10 +142,10 @@ void Store::require_steps() {
             "start of an earlier one with its id: describe a created_at column");
 }
 
-void Store::reject_unknown(std::string_view scope) const {
-    const auto subject = printable(scope::subject(scope));
+void Store::reject_unknown(std::string_view owner) const {
+    const auto subject = printable(owner::subject(owner));
     reject(
-        scope.starts_with(scope::group)
+        owner.starts_with(owner::job_group)
             ? fmt::format(
                   "there is no job group \"{}\", or it has expired: push a member or open it first",
                   subject)
@@ -223,7 +223,7 @@ StoredJobs Store::read_jobs(const db::Result& rows) {
 }
 
 JobResult Store::result_of(const Promise& promise) {
-    JobResult result{id_of(scope::subject(promise.scope)), promise.state};
+    JobResult result{id_of(owner::subject(promise.owner)), promise.state};
     if (promise.state == ResultState::pending) return result;
     result.ended_at = promise.changed_at;
     const bool is_done = promise.state == ResultState::done;
@@ -234,7 +234,7 @@ JobResult Store::result_of(const Promise& promise) {
 
 Promise Store::promise_of(const std::string& job, const Record& record) const {
     auto promise = record.encoded();
-    promise.scope = scope::of(scope::steps, job);
+    promise.owner = owner::of(owner::steps, job);
     promise.changed_at = now();
     promise.check_at = promise.changed_at + recheck_interval;
     return promise;
@@ -249,7 +249,7 @@ Effects Store::store_record(const std::string& job, const Record& record) {
 
 claim::Effect Store::remove_record(const std::string& job, const Record& record) {
     return bound(statements().remove_step(
-        {.scope = scope::of(scope::steps, job),
+        {.owner = owner::of(owner::steps, job),
          .name = record.name.text(),
          .ordinal = record.stored_as}));
 }
@@ -260,7 +260,7 @@ claim::Effect Store::start_record(const std::string& job, const std::string& inc
 }
 
 // A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.
-claim::Effect Store::open_group(const std::string& name) {
+claim::Effect Store::open_job_group(const std::string& name) {
     const auto& add = statements().add_promises;
     if (database()->cluster().several_writers())
         reject(
@@ -268,23 +268,23 @@ claim::Effect Store::open_group(const std::string& name) {
             "writes to one node, and add single_writer=true to the URL");
     return insert(
         add, Promise{
-                 .scope = scope::of(scope::group, name),
+                 .owner = owner::of(owner::job_group, name),
                  .changed_at = now(),
                  .keep = default_keep_result,
                  .check_at = now() + default_keep_result,
                  .ordinal = next_serial()});
 }
 
-Effects Store::close_group(const std::string& name, ResultState state) {
+Effects Store::close_job_group(const std::string& name, ResultState state) {
     const Promise closed{
-        .scope = scope::of(scope::group, name),
+        .owner = owner::of(owner::job_group, name),
         .state = state,
         .changed_at = now(),
         .check_at = now() + default_keep_result};
     Effects changes{bound(statements().change_state(closed, ResultState::pending))};
     if (state != ResultState::done)
         changes.push_back(bound(statements().change_state(closed, ResultState::done)));
-    wake_waiters(*this, closed.scope, changes);
+    wake_waiters(*this, closed.owner, changes);
     return changes;
 }
 

@@ -21,14 +21,14 @@
 
 namespace rowq::detail::workflow {
 
-namespace scope = sql::scope;
+namespace owner = sql::owner;
 using claim::Effects;
 using control::StoredJob;
 using lifecycle::Marker;
 using sql::Promise;
 using sql::Wait;
 using Names = std::vector<std::string>;
-using Promises = std::map<std::string, Promise>; // by scope
+using Promises = std::map<std::string, Promise>; // by owner
 
 inline constexpr std::size_t page_size = 512; // rows per read, and per transaction of a service
 inline constexpr std::size_t max_parents = 1'000;
@@ -76,8 +76,8 @@ public:
     void require_waiting();
     void require_steps(); // also for deadlines, since a start is stored like a step
     [[nodiscard]] bool supports_steps();
-    // Throws `not_found` for the scope of a job or a group.
-    [[noreturn]] void reject_unknown(std::string_view scope) const;
+    // Throws `not_found` for the owner of a job or a group.
+    [[noreturn]] void reject_unknown(std::string_view owner) const;
 
     // Converts between an id, in any spelling, and its text in the control tables.
     [[nodiscard]] std::string key_of(const Id& job);
@@ -117,8 +117,8 @@ public:
     [[nodiscard]] claim::Effect start_record(
         const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
-    [[nodiscard]] claim::Effect open_group(const std::string& name);
-    [[nodiscard]] Effects close_group(const std::string& name, ResultState state);
+    [[nodiscard]] claim::Effect open_job_group(const std::string& name);
+    [[nodiscard]] Effects close_job_group(const std::string& name, ResultState state);
 
     std::shared_ptr<history::Recorder> recorder; // set in a worker, before its resolver starts
 

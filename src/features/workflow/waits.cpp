@@ -54,15 +54,15 @@ std::vector<JobResult> as_recorded(std::vector<JobResult> results, std::string_v
     return results;
 }
 
-std::vector<JobResult> present_results(Store& store, const Names& scopes) {
+std::vector<JobResult> present_results(Store& store, const Names& owners) {
     Reader reader(store);
-    return reader.results(scopes, reader.promises(scopes, true));
+    return reader.results(owners, reader.promises(owners, true));
 }
 
 // An await has no name of its own, so it is named after its jobs.
-std::string name_of_await(const Names& scopes) {
+std::string name_of_await(const Names& owners) {
     std::set<std::string> jobs;
-    for (const auto& one : scopes) jobs.insert(scope::subject(one));
+    for (const auto& one : owners) jobs.insert(owner::subject(one));
     const auto list = fmt::format("{}", fmt::join(jobs, ","));
     constexpr std::size_t max_readable_bytes = 80;
     if (list.size() <= max_readable_bytes) return list;
@@ -90,23 +90,23 @@ void Waiter::sleep(std::string_view name, std::chrono::milliseconds duration) {
     call.sleep_until(recorded_time(call.record.value.value_or("")));
 }
 
-std::string Waiter::scope_of(const WaitTarget& target) const {
+std::string Waiter::owner_of(const WaitTarget& target) const {
     if (target.type == WaitTarget::Type::job)
-        return scope::of(scope::job, store_.key_of(target.name));
+        return owner::of(owner::job, store_.key_of(target.name));
     if (target.type == WaitTarget::Type::signal)
-        return signal_scope(store_, run_->key, target.name);
+        return signal_owner(store_, run_->key, target.name);
     store_.check_name("an event", target.name);
-    return scope::of(scope::event, target.name);
+    return owner::of(owner::event, target.name);
 }
 
 std::optional<std::string> Waiter::wait_for(const WaitTarget& event_or_signal, Timeout timeout) {
-    const Names scopes{scope_of(event_or_signal)};
+    const Names owners{owner_of(event_or_signal)};
     const bool is_event = event_or_signal.type == WaitTarget::Type::event;
     Call call(
         run_, branch_, is_event ? StepName::Type::event : StepName::Type::signal,
         event_or_signal.name);
-    if (!call.is_replay()) answer_with_first(call, scopes, timeout);
-    if (is_event && call.record.value) run_->note_receipt(scopes.front(), call.record.ended);
+    if (!call.is_replay()) answer_with_first(call, owners, timeout);
+    if (is_event && call.record.value) run_->note_receipt(owners.front(), call.record.ended);
     return std::move(call.record.value);
 }
 
@@ -116,28 +116,28 @@ std::optional<Winner> Waiter::wait_for_any(
     if (targets.empty() || targets.size() > max_parents)
         store_.reject(fmt::format(
             "a job can wait for the first of 1 to {} events, signals and jobs", max_parents));
-    Names scopes;
-    for (const auto& target : targets) scopes.push_back(scope_of(target));
+    Names owners;
+    for (const auto& target : targets) owners.push_back(owner_of(target));
     Call call(run_, branch_, StepName::Type::any, name);
-    if (!call.is_replay()) answer_with_first(call, scopes, timeout);
+    if (!call.is_replay()) answer_with_first(call, owners, timeout);
     if (!call.record.value) return std::nullopt;
 
     std::string_view value = *call.record.value;
     const auto first = take_field(value);
-    const auto index = static_cast<std::size_t>(std::ranges::find(scopes, first) - scopes.begin());
-    if (index == scopes.size())
+    const auto index = static_cast<std::size_t>(std::ranges::find(owners, first) - owners.begin());
+    if (index == owners.size())
         run_->recorder.kill_job(printable(fmt::format(
             "the wait \"{}\" has ended with \"{}\", for which it no longer waits: restore that, or give the "
             "wait a new name",
-            name, scope::display_name(first))));
-    if (first.starts_with(scope::event)) run_->note_receipt(first, call.record.ended);
-    if (!first.starts_with(scope::job)) return Winner{index, targets[index], std::string(value)};
+            name, owner::display_name(first))));
+    if (first.starts_with(owner::event)) run_->note_receipt(first, call.record.ended);
+    if (!first.starts_with(owner::job)) return Winner{index, targets[index], std::string(value)};
     const auto result = as_recorded(present_results(store_, {first}), value).front();
     return Winner{index, targets[index], result.value.value_or(""), result};
 }
 
 // The times of the promises decide, not the time at which a worker gets to look at them.
-void Waiter::answer_with_first(Call& call, const Names& scopes, Timeout timeout) {
+void Waiter::answer_with_first(Call& call, const Names& owners, Timeout timeout) {
     call.begin();
     std::optional<Timestamp> until;
     if (timeout)
@@ -145,16 +145,16 @@ void Waiter::answer_with_first(Call& call, const Names& scopes, Timeout timeout)
             call.record.name.deadline().value(), time_after("a timeout", *timeout)));
     Names jobs;
     std::vector<Wait> waits;
-    for (const auto& one : std::set(scopes.begin(), scopes.end())) {
-        if (one.starts_with(scope::job)) jobs.push_back(one);
+    for (const auto& one : std::set(owners.begin(), owners.end())) {
+        if (one.starts_with(owner::job)) jobs.push_back(one);
         const auto relation =
-            scopes.size() > 1 ? Wait::Relation::awaits_any : Wait::Relation::awaits;
-        waits.push_back({.scope = one, .relation = relation, .until = until});
+            owners.size() > 1 ? Wait::Relation::awaits_any : Wait::Relation::awaits;
+        waits.push_back({.owner = one, .relation = relation, .until = until});
     }
     static_cast<void>(keep_results(jobs));
     for (;;) {
         const bool has_timed_out = until && *until <= store_.now();
-        const auto winner = earliest_of(scopes);
+        const auto winner = earliest_of(owners);
         if (winner && (!has_timed_out || winner->changed_at <= until)) {
             if (accept(call, *winner)) return;
         } else if (has_timed_out) {
@@ -166,14 +166,14 @@ void Waiter::answer_with_first(Call& call, const Names& scopes, Timeout timeout)
     }
 }
 
-std::optional<Promise> Waiter::earliest_of(const Names& scopes) {
-    auto others = scopes;
-    std::erase_if(others, [](const std::string& one) { return one.starts_with(scope::signal); });
+std::optional<Promise> Waiter::earliest_of(const Names& owners) {
+    auto others = owners;
+    std::erase_if(others, [](const std::string& one) { return one.starts_with(owner::signal); });
     auto found = Reader(store_).promises(others, true);
     std::optional<Promise> earliest;
-    for (const auto& one : scopes) {
+    for (const auto& one : owners) {
         std::optional<Promise> ended;
-        if (one.starts_with(scope::signal))
+        if (one.starts_with(owner::signal))
             ended = next_signal(store_, one, run_->recorder.incarnation());
         else if (found.contains(one) && found.at(one).state != ResultState::pending)
             ended = std::move(found.extract(one).mapped());
@@ -185,18 +185,18 @@ std::optional<Promise> Waiter::earliest_of(const Names& scopes) {
 
 // Records the winner. Returns false if it is a signal that another wait has consumed meanwhile.
 bool Waiter::accept(Call& call, const Promise& winner) {
-    auto value = winner.scope.starts_with(scope::job)
+    auto value = winner.owner.starts_with(owner::job)
                      ? encode_failed_jobs({store_.result_of(winner)})
                      : winner.value.value_or("");
-    if (call.record.name.type == StepName::Type::any) value.insert(0, as_field(winner.scope));
-    if (winner.scope.starts_with(scope::signal))
+    if (call.record.name.type == StepName::Type::any) value.insert(0, as_field(winner.owner));
+    if (winner.owner.starts_with(owner::signal))
         return consume_signal(call, winner, std::move(value));
     // The answer could never change, so a loop around this wait would spin.
     if (run_->has_received(winner))
         run_->recorder.kill_job(fmt::format(
             "the job waits again for the event \"{}\", which it has received and which is sent only once: "
             "use a signal for a message that repeats, or put a round number into the name",
-            printable(scope::subject(winner.scope))));
+            printable(owner::subject(winner.owner))));
     call.record.ended = winner.ordinal; // at least, even if the sender's clock is ahead
     if (winner.state == ResultState::done)
         call.succeed(std::move(value));
@@ -206,18 +206,18 @@ bool Waiter::accept(Call& call, const Promise& winner) {
 }
 
 // A waiting job keeps its place in a strict order, so a job behind it could never end the wait.
-void Waiter::reject_jobs_ordered_behind(const Names& scopes) const {
+void Waiter::reject_jobs_ordered_behind(const Names& owners) const {
     if (fifo_order_of(store_.described().ordering()) == FifoOrder::relaxed) return;
     Names jobs{run_->key};
-    for (const auto& one : scopes) {
-        if (one.starts_with(scope::job)) {
-            jobs.push_back(scope::subject(one));
+    for (const auto& one : owners) {
+        if (one.starts_with(owner::job)) {
+            jobs.push_back(owner::subject(one));
             continue;
         }
         for (const auto& member :
              WorkflowSql::read_promises(store_.read(store_.statements().sample_members(
-                 scope::subject(one), std::array{ResultState::pending}, INT32_MAX))))
-            jobs.push_back(scope::subject(member.scope));
+                 owner::subject(one), std::array{ResultState::pending}, INT32_MAX))))
+            jobs.push_back(owner::subject(member.owner));
     }
     auto rows = Reader(store_).jobs(jobs);
     const auto own = rows.extract(run_->key);
@@ -227,26 +227,26 @@ void Waiter::reject_jobs_ordered_behind(const Names& scopes) const {
             store_.reject(fmt::format(
                 "job {} cannot wait for job {}, which is ordered behind it: push that one to another queue{}",
                 run_->key, job,
-                groups_by_key(store_.described().ordering()) ? ", or with another partition key"
+                orders_by_key(store_.described().ordering()) ? ", or with another partition key"
                                                              : ""));
     }
 }
 
 // Stores a wait that has ended for each job or group, which keeps its result for later runs. Returns those waits.
-std::vector<Wait> Waiter::keep_results(const Names& scopes) {
+std::vector<Wait> Waiter::keep_results(const Names& owners) {
     Reader reader(store_);
-    auto known = reader.promises(scopes);
+    auto known = reader.promises(owners);
     reader.omit_reused_ids(known);
     std::vector<Wait> waits;
     Effects changes;
-    for (const auto& one : std::set(scopes.begin(), scopes.end())) {
-        if (one == scope::of(scope::job, run_->key) ||
-            one == scope::of(scope::group, run_->marker.group))
+    for (const auto& one : std::set(owners.begin(), owners.end())) {
+        if (one == owner::of(owner::job, run_->key) ||
+            one == owner::of(owner::job_group, run_->marker.job_group))
             store_.reject("a job cannot wait for itself, or for a group of which it is a member");
         if (!known.contains(one)) store_.reject_unknown(one);
         waits.push_back(
             {.job = run_->key,
-             .scope = one,
+             .owner = one,
              .ordinal = known.at(one).ordinal,
              .check_at = store_.now() + recheck_interval});
         changes.push_back(Store::insert(store_.statements().add_waits, waits.back()));
@@ -256,10 +256,10 @@ std::vector<Wait> Waiter::keep_results(const Names& scopes) {
 }
 
 void Waiter::wait_for_all(const Call& call, const std::vector<Wait>& waits) {
-    Names scopes;
-    for (const auto& wait : waits) scopes.push_back(wait.scope);
+    Names owners;
+    for (const auto& wait : waits) owners.push_back(wait.owner);
     for (;;) {
-        const auto outcomes = Reader(store_).outcomes(scopes);
+        const auto outcomes = Reader(store_).outcomes(owners);
         auto pending_last = waits; // Branches lets the last one stand in for all
         const auto has_ended = [&](const Wait& one) {
             return judge({&one, 1}, outcomes, store_.now()).kind == Verdict::Kind::ready;
@@ -267,25 +267,25 @@ void Waiter::wait_for_all(const Call& call, const std::vector<Wait>& waits) {
         if (std::stable_partition(pending_last.begin(), pending_last.end(), has_ended) ==
             pending_last.end())
             return;
-        reject_jobs_ordered_behind(scopes);
+        reject_jobs_ordered_behind(owners);
         call.wait(std::move(pending_last));
     }
 }
 
-std::vector<JobResult> Waiter::await(const std::vector<Id>& jobs) {
+std::vector<JobResult> Waiter::wait_for_jobs(const std::vector<Id>& jobs) {
     if (jobs.size() > max_parents)
         store_.reject(
             fmt::format("a job can await at most {} jobs at once: use a job group", max_parents));
-    Names scopes;
-    for (const auto& job : jobs) scopes.push_back(scope::of(scope::job, store_.key_of(job)));
-    Call call(run_, branch_, StepName::Type::jobs, name_of_await(scopes));
+    Names owners;
+    for (const auto& job : jobs) owners.push_back(owner::of(owner::job, store_.key_of(job)));
+    Call call(run_, branch_, StepName::Type::jobs, name_of_await(owners));
     if (call.is_replay())
-        return as_recorded(present_results(store_, scopes), call.record.value.value_or(""));
+        return as_recorded(present_results(store_, owners), call.record.value.value_or(""));
     call.begin();
-    const auto waits = keep_results(scopes);
+    const auto waits = keep_results(owners);
     for (;;) { // a redrive can come between the two readings
         wait_for_all(call, waits);
-        auto results = present_results(store_, scopes);
+        auto results = present_results(store_, owners);
         if (std::ranges::count(results, ResultState::pending, &JobResult::state) > 0) continue;
         const auto failed = encode_failed_jobs(results);
         if (!failed.empty()) call.fail(failed);
@@ -293,9 +293,9 @@ std::vector<JobResult> Waiter::await(const std::vector<Id>& jobs) {
     }
 }
 
-GroupStatus Waiter::await_group(const std::string& name) {
+JobGroupStatus Waiter::wait_for_job_group(const std::string& name) {
     store_.check_name("a job group", name);
-    Call call(run_, branch_, StepName::Type::group, name);
+    Call call(run_, branch_, StepName::Type::job_group, name);
     if (call.is_replay()) {
         const auto value = call.record.value.value_or("");
         std::string_view fields = value;
@@ -307,10 +307,10 @@ GroupStatus Waiter::await_group(const std::string& name) {
             .failed = take_number(fields)};
     }
     call.begin();
-    const auto waits = keep_results({scope::of(scope::group, name)});
+    const auto waits = keep_results({owner::of(owner::job_group, name)});
     for (;; call.wait(waits)) { // a redrive can come between the two readings
         wait_for_all(call, waits);
-        auto group = Reader(store_).group(name);
+        auto group = Reader(store_).job_group(name);
         if (!group.complete()) continue;
         if (!group.succeeded())
             call.fail(
@@ -329,13 +329,14 @@ std::vector<JobResult> results_of_parents(Run& run) {
             ErrorCode::not_found);
     Names jobs;
     for (const auto& wait : run.parents()) {
-        if (wait.scope.starts_with(scope::job)) jobs.push_back(wait.scope);
+        if (wait.owner.starts_with(owner::job)) jobs.push_back(wait.owner);
     }
     auto all = present_results(store, jobs);
     for (const auto& wait : run.parents()) {
-        if (wait.scope.starts_with(scope::group))
+        if (wait.owner.starts_with(owner::job_group))
             std::ranges::move(
-                Reader(store).group_results(scope::subject(wait.scope)), std::back_inserter(all));
+                Reader(store).job_group_results(owner::subject(wait.owner)),
+                std::back_inserter(all));
     }
     if (all.empty() || run.parents().front().relation != Wait::Relation::after_any) return all;
     const auto failed = run.recorder.failed_parents(encode_failed_jobs(all));

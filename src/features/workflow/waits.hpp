@@ -22,19 +22,19 @@ public:
     std::optional<std::string> wait_for(const WaitTarget& event_or_signal, Timeout timeout);
     std::optional<Winner> wait_for_any(
         std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout);
-    std::vector<JobResult> await(const std::vector<Id>& jobs);
-    GroupStatus await_group(const std::string& name);
+    std::vector<JobResult> wait_for_jobs(const std::vector<Id>& jobs);
+    JobGroupStatus wait_for_job_group(const std::string& name);
 
 private:
-    [[nodiscard]] std::string scope_of(const WaitTarget& target) const;
+    [[nodiscard]] std::string owner_of(const WaitTarget& target) const;
     [[nodiscard]] std::string time_after(
         std::string_view what, std::chrono::milliseconds duration) const;
-    void answer_with_first(Call& call, const Names& scopes, Timeout timeout);
-    [[nodiscard]] std::optional<Promise> earliest_of(const Names& scopes);
+    void answer_with_first(Call& call, const Names& owners, Timeout timeout);
+    [[nodiscard]] std::optional<Promise> earliest_of(const Names& owners);
     [[nodiscard]] bool accept(Call& call, const Promise& winner);
-    [[nodiscard]] std::vector<Wait> keep_results(const Names& scopes);
+    [[nodiscard]] std::vector<Wait> keep_results(const Names& owners);
     void wait_for_all(const Call& call, const std::vector<Wait>& waits);
-    void reject_jobs_ordered_behind(const Names& scopes) const;
+    void reject_jobs_ordered_behind(const Names& owners) const;
 
     const std::shared_ptr<Run> run_;
     const Branch branch_;

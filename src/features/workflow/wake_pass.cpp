@@ -17,9 +17,9 @@ namespace {
 
 // `outcome` is null if the promise is missing.
 std::string failure_reason(const std::string& parent, const Promise* outcome) {
-    const auto subject = scope::subject(parent);
+    const auto subject = owner::subject(parent);
     const auto state = outcome != nullptr ? rowq::to_string(outcome->state) : "no longer known";
-    if (parent.starts_with(scope::job))
+    if (parent.starts_with(owner::job))
         return fmt::format("its parent job {} is {}", subject, state);
     if (outcome != nullptr && outcome->value)
         return fmt::format("the job group \"{}\" has failed: {}", subject, *outcome->value);
@@ -31,11 +31,11 @@ std::string failure_reason(const std::string& parent, const Promise* outcome) {
 Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp now) {
     Verdict verdict;
     for (const auto& wait : waits) {
-        const auto found = outcomes.find(wait.scope);
+        const auto found = outcomes.find(wait.owner);
         const Promise* outcome = found == outcomes.end() ? nullptr : &found->second;
         const bool is_pending = outcome != nullptr ? outcome->state == ResultState::pending
-                                                   : !wait.scope.starts_with(scope::job) &&
-                                                         !wait.scope.starts_with(scope::group);
+                                                   : !wait.owner.starts_with(owner::job) &&
+                                                         !wait.owner.starts_with(owner::job_group);
         if (is_pending && (!wait.until || *wait.until > now)) {
             verdict.kind = Verdict::Kind::waits;
         } else if (wait.relation == Wait::Relation::awaits_any) {
@@ -44,7 +44,7 @@ Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp n
             outcome != nullptr
                 ? wait.relation == Wait::Relation::after && outcome->state != ResultState::done
                 : wait.is_for_parent()) {
-            return {Verdict::Kind::failed, failure_reason(wait.scope, outcome)};
+            return {Verdict::Kind::failed, failure_reason(wait.owner, outcome)};
         }
     }
     return verdict;
@@ -52,23 +52,23 @@ Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp n
 
 Names WakePass::jobs_for(const std::set<std::string>& subjects) {
     std::set<std::string> jobs;
-    Names scopes;
+    Names owners;
     for (const auto& subject : subjects) {
         if (subject.starts_with(recheck_prefix))
-            jobs.insert(scope::subject(subject));
+            jobs.insert(owner::subject(subject));
         else if (subject.starts_with(deadline_prefix))
-            deadlines_.insert(scope::subject(subject));
+            deadlines_.insert(owner::subject(subject));
         else
-            scopes.push_back(subject);
+            owners.push_back(subject);
     }
     // Judging a few waiting jobs costs less than looking for the waiters of many results.
-    if (const auto few = std::bit_floor(std::min(scopes.size(), page_size) / 16); few > 1) {
+    if (const auto few = std::bit_floor(std::min(owners.size(), page_size) / 16); few > 1) {
         const auto all = reader_.read(sql_.active_waits_from(INT64_MAX, few));
-        if (all.rows() < few) scopes.clear();
-        for (std::size_t i = 0; scopes.empty() && i < all.rows(); ++i)
+        if (all.rows() < few) owners.clear();
+        for (std::size_t i = 0; owners.empty() && i < all.rows(); ++i)
             jobs.insert(as_text(all.at(i, 1)).value_or(""));
     }
-    for_each_page(scopes, [&](auto page) {
+    for_each_page(owners, [&](auto page) {
         for (const auto& job : reader_.read(sql_.waiting_for(page)).values)
             jobs.insert(as_text(job).value_or(""));
     });
@@ -117,17 +117,17 @@ WakePass::Plan WakePass::plan(const Names& jobs) {
     auto& waits = found.waits;
     const auto& rows = found.rows;
     end_leftover_waits(waits, rows);
-    Names scopes, own_groups;
+    Names owners, own_fifo_groups;
     for (const auto& [key, its] : waits) {
         for (const auto& wait : its) {
-            if (!wait.scope.starts_with(scope::sleep)) scopes.push_back(wait.scope);
+            if (!wait.owner.starts_with(owner::sleep)) owners.push_back(wait.owner);
         }
     }
-    outcomes_ = reader_.outcomes(scopes);
+    outcomes_ = reader_.outcomes(owners);
 
     Plan planned;
     const auto group_of = [&](const std::string& key) {
-        return scope::of(scope::group, rows.at(key).marker.group);
+        return owner::of(owner::job_group, rows.at(key).marker.job_group);
     };
     for (auto& [key, its] : waits) {
         auto verdict = judge(its, outcomes_, now_);
@@ -140,9 +140,9 @@ WakePass::Plan WakePass::plan(const Names& jobs) {
         }
         const auto event = event_for(rows.at(key), verdict);
         if (event) planned[key] = {*event, std::move(its), std::move(verdict.reason)};
-        if (event == lifecycle::Event::dependency_revived) own_groups.push_back(group_of(key));
+        if (event == lifecycle::Event::dependency_revived) own_fifo_groups.push_back(group_of(key));
     }
-    auto groups = reader_.promises(own_groups);
+    auto groups = reader_.promises(own_fifo_groups);
     std::erase_if(planned, [&](const auto& one) {
         return one.second.event == lifecycle::Event::dependency_revived &&
                groups[group_of(one.first)].state == ResultState::cancelled;
@@ -186,18 +186,19 @@ void WakePass::plan_expiries(const StoredJobs& rows, Plan& planned) {
 bool WakePass::are_groups_complete(std::span<const Wait> waits) {
     const auto is_confirmed = [&](const Promise& group) {
         const auto lock =
-            sql_.select_promises({&group.scope, 1}, false, WorkflowSql::Lock::exclusive_or_skip);
+            sql_.select_promises({&group.owner, 1}, false, WorkflowSql::Lock::exclusive_or_skip);
         if (reader_.read(lock).rows() == 0) return false;
-        const auto member = reader_.find_blocking_member(scope::subject(group.scope));
+        const auto member = reader_.find_blocking_member(owner::subject(group.owner));
         return !member ||
                (member->state != ResultState::pending && group.state != ResultState::done);
     };
     return std::ranges::all_of(waits, [&](const Wait& wait) {
-        if (!wait.scope.starts_with(scope::group) || !outcomes_.contains(wait.scope)) return true;
-        if (outcomes_.at(wait.scope).state == ResultState::pending)
+        if (!wait.owner.starts_with(owner::job_group) || !outcomes_.contains(wait.owner))
+            return true;
+        if (outcomes_.at(wait.owner).state == ResultState::pending)
             return true; // another wait has ended
-        const auto [known, is_new] = complete_groups_.try_emplace(wait.scope);
-        if (is_new) known->second = is_confirmed(outcomes_.at(wait.scope));
+        const auto [known, is_new] = complete_groups_.try_emplace(wait.owner);
+        if (is_new) known->second = is_confirmed(outcomes_.at(wait.owner));
         return known->second;
     });
 }

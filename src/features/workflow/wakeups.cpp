@@ -37,14 +37,14 @@ void add_wakeup(Store& store, std::int64_t due_us, std::string subject, Effects&
 
 } // namespace
 
-void wake_waiters(Store& store, const std::string& promise_scope, Effects& effects) {
-    add_wakeup(store, promise_due_us, promise_scope, effects);
+void wake_waiters(Store& store, const std::string& promise_owner, Effects& effects) {
+    add_wakeup(store, promise_due_us, promise_owner, effects);
 }
 
 void recheck_job(
     Store& store, const std::string& job, Effects& effects, std::optional<Timestamp> at) {
     add_wakeup(
-        store, at ? at->time_since_epoch().count() : recheck_due_us, scope::of(recheck_prefix, job),
+        store, at ? at->time_since_epoch().count() : recheck_due_us, owner::of(recheck_prefix, job),
         effects);
 }
 
@@ -52,7 +52,7 @@ void recheck_job(
 void watch_deadline(
     Store& store, const std::string& job, Timestamp deadline, Timestamp now, Effects& effects) {
     const auto at = std::min<Timestamp>(deadline, now + recheck_interval);
-    add_wakeup(store, at.time_since_epoch().count(), scope::of(deadline_prefix, job), effects);
+    add_wakeup(store, at.time_since_epoch().count(), owner::of(deadline_prefix, job), effects);
 }
 
 } // namespace rowq::detail::workflow

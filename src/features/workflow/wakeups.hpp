@@ -5,7 +5,7 @@
 // the later of the two rows sees both sides; see WakePass. A wake-up is only a request to look, so
 // a needless one does no harm.
 //
-// A wake-up names *subjects*: the scopes of promises, and jobs to recheck. The subjects of one
+// A wake-up names *subjects*: the owners of promises, and jobs to recheck. The subjects of one
 // transaction share a few rows.
 #pragma once
 
@@ -19,7 +19,7 @@ inline constexpr std::string_view recheck_prefix = "check:";
 inline constexpr std::string_view deadline_prefix = "deadline:";
 
 // These add nothing for a table whose jobs cannot wait, where nobody would consume the row.
-void wake_waiters(Store& store, const std::string& promise_scope, Effects& effects);
+void wake_waiters(Store& store, const std::string& promise_owner, Effects& effects);
 // `job` is the text of an id. Without `at`, the wake-up is due at once.
 void recheck_job(
     Store& store, const std::string& job, Effects& effects, std::optional<Timestamp> at = {});

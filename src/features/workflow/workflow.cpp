@@ -228,7 +228,7 @@ void send_signal_within(
     const std::shared_ptr<Store>& store, Within within, const Id& job, std::string_view name,
     std::string_view value) {
     store->check_value("the signal's value", value);
-    const auto wake = [store, signals = signal_scope(*store, rowq::to_string(job), name)] {
+    const auto wake = [store, signals = signal_owner(*store, rowq::to_string(job), name)] {
         resolve_now(*store, {signals});
     };
     run_within(*store, within, wake, [&](db::Transaction& in) {
@@ -249,7 +249,7 @@ bool send_event(
     store->check_value("the event's value", value);
     const auto now = store->now();
     const Promise event{
-        .scope = scope::of(scope::event, name),
+        .owner = owner::of(owner::event, name),
         .state = ResultState::done,
         .value = std::string(value),
         .changed_at = now,
@@ -258,11 +258,11 @@ bool send_event(
         .ordinal = store->next_serial(),
         .note = std::string(chosen_keep ? event_expires_on_time : "")};
     const auto results =
-        change_promise(store, within, event.scope, [&](const sql::WorkflowSql& sql) {
+        change_promise(store, within, event.owner, [&](const sql::WorkflowSql& sql) {
             Effects changes{Store::insert(sql.add_promises, event)};
             if (within.client != nullptr)
                 changes.push_back(store->bound(sql.select_promise(event)));
-            wake_waiters(*store, event.scope, changes);
+            wake_waiters(*store, event.owner, changes);
             return changes;
         });
     if (within.client == nullptr) return results.front().affected > 0;
@@ -270,18 +270,18 @@ bool send_event(
     return !stored.empty() && stored.front().ordinal == event.ordinal;
 }
 
-void open_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+void open_job_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
     store->check_name("a job group", name);
-    change_promise(store, within, scope::of(scope::group, name), [&](const auto&) {
-        return Effects{store->open_group(name)};
+    change_promise(store, within, owner::of(owner::job_group, name), [&](const auto&) {
+        return Effects{store->open_job_group(name)};
     });
 }
 
-void close_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+void close_job_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
     store->check_name("a job group", name);
-    const auto key = scope::of(scope::group, name);
+    const auto key = owner::of(owner::job_group, name);
     const auto results = change_promise(store, within, key, [&](const sql::WorkflowSql& sql) {
-        auto changes = store->close_group(name, ResultState::done);
+        auto changes = store->close_job_group(name, ResultState::done);
         changes.push_back(store->bound(sql.select_promise({key})));
         return changes;
     });
@@ -428,12 +428,12 @@ std::optional<Winner> Workflow::wait_for_any(
     return halting_on_errors(
         *run_, [&] { return Waiter(run_, branch()).wait_for_any(name, targets, timeout); });
 }
-std::vector<JobResult> Workflow::await(const std::vector<Id>& jobs) const {
-    return halting_on_errors(*run_, [&] { return Waiter(run_, branch()).await(jobs); });
+std::vector<JobResult> Workflow::wait_for_jobs(const std::vector<Id>& jobs) const {
+    return halting_on_errors(*run_, [&] { return Waiter(run_, branch()).wait_for_jobs(jobs); });
 }
-GroupStatus Workflow::await_group(std::string_view name) const {
+JobGroupStatus Workflow::wait_for_job_group(std::string_view name) const {
     return halting_on_errors(
-        *run_, [&] { return Waiter(run_, branch()).await_group(std::string(name)); });
+        *run_, [&] { return Waiter(run_, branch()).wait_for_job_group(std::string(name)); });
 }
 std::vector<JobResult> Workflow::parents() const {
     return halting_on_errors(*run_, [&] { return results_of_parents(*run_); });
@@ -451,15 +451,15 @@ std::vector<JobResult> WorkflowClient::results(
     std::vector<JobResult> all(jobs.size());
     const auto is_pending = [](const JobResult& one) { return one.state == ResultState::pending; };
     poll_until(timeout, stop, [&] {
-        Names scopes;
+        Names owners;
         for (std::size_t i = 0; i < jobs.size(); ++i) {
             if (is_pending(all[i]))
-                scopes.push_back(scope::of(scope::job, store_->key_of(jobs[i])));
+                owners.push_back(owner::of(owner::job, store_->key_of(jobs[i])));
         }
         Reader reader(*store_);
-        auto promises = reader.promises(scopes, true);
+        auto promises = reader.promises(owners, true);
         reader.omit_reused_ids(promises);
-        auto found = reader.results(scopes, promises);
+        auto found = reader.results(owners, promises);
         for (auto next = found.begin(); auto& one : all) {
             if (is_pending(one)) one = std::move(*next++);
         }
@@ -497,42 +497,42 @@ void WorkflowClient::send_signal(
     detail::workflow::send_signal_within(store_, {.client = &session}, job, name, value);
 }
 
-void WorkflowClient::open_group(std::string_view name) const {
-    detail::workflow::open_group(store_, {}, std::string(name));
+void WorkflowClient::open_job_group(std::string_view name) const {
+    detail::workflow::open_job_group(store_, {}, std::string(name));
 }
-void WorkflowClient::open_group(Tx& tx, std::string_view name) const {
-    detail::workflow::open_group(store_, {.tx = &tx}, std::string(name));
+void WorkflowClient::open_job_group(Tx& tx, std::string_view name) const {
+    detail::workflow::open_job_group(store_, {.tx = &tx}, std::string(name));
 }
-void WorkflowClient::open_group(ClientSession& session, std::string_view name) const {
-    detail::workflow::open_group(store_, {.client = &session}, std::string(name));
-}
-
-void WorkflowClient::close_group(std::string_view name) const {
-    detail::workflow::close_group(store_, {}, std::string(name));
-}
-void WorkflowClient::close_group(Tx& tx, std::string_view name) const {
-    detail::workflow::close_group(store_, {.tx = &tx}, std::string(name));
+void WorkflowClient::open_job_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::open_job_group(store_, {.client = &session}, std::string(name));
 }
 
-void WorkflowClient::close_group(ClientSession& session, std::string_view name) const {
-    detail::workflow::close_group(store_, {.client = &session}, std::string(name));
+void WorkflowClient::close_job_group(std::string_view name) const {
+    detail::workflow::close_job_group(store_, {}, std::string(name));
+}
+void WorkflowClient::close_job_group(Tx& tx, std::string_view name) const {
+    detail::workflow::close_job_group(store_, {.tx = &tx}, std::string(name));
 }
 
-GroupStatus WorkflowClient::group(
+void WorkflowClient::close_job_group(ClientSession& session, std::string_view name) const {
+    detail::workflow::close_job_group(store_, {.client = &session}, std::string(name));
+}
+
+JobGroupStatus WorkflowClient::job_group(
     std::string_view name, std::chrono::milliseconds timeout, std::stop_token stop) const {
     using namespace detail::workflow;
     store_->check_name("a job group", name);
     if (timeout.count() > 0)
         poll_until(timeout, stop, [&] {
-            const auto found = Reader(*store_).outcomes({scope::of(scope::group, name)});
+            const auto found = Reader(*store_).outcomes({owner::of(owner::job_group, name)});
             return found.empty() || found.begin()->second.state != ResultState::pending;
         });
-    return Reader(*store_).group(std::string(name));
+    return Reader(*store_).job_group(std::string(name));
 }
 
-std::vector<JobResult> WorkflowClient::group_results(std::string_view name) const {
+std::vector<JobResult> WorkflowClient::job_group_results(std::string_view name) const {
     store_->check_name("a job group", name);
-    return detail::workflow::Reader(*store_).group_results(std::string(name));
+    return detail::workflow::Reader(*store_).job_group_results(std::string(name));
 }
 
 } // namespace rowq

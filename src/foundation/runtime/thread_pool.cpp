@@ -26,18 +26,18 @@ void ThreadPool::run(std::function<void()> task) {
     tasks_.push_back(std::move(task));
     // Not notify_one(): glibc before 2.41 can lose that wake-up.
     if (tasks_.size() <= idle_) return changed_.notify_all();
-    const auto slot = threads_.emplace(threads_.end());
+    const auto entry = threads_.emplace(threads_.end());
     try {
-        *slot = std::thread([this, slot] { serve(slot); });
+        *entry = std::thread([this, entry] { serve(entry); });
     } catch (...) {
-        threads_.erase(slot);
+        threads_.erase(entry);
         tasks_.pop_back();
         throw;
     }
     ++idle_;
 }
 
-void ThreadPool::serve(ThreadSlot self) {
+void ThreadPool::serve(ThreadEntry self) {
     std::unique_lock lock(mutex_);
     while (changed_.wait_for(lock, max_idle, [&] { return !tasks_.empty() || stopping_; }) &&
            !tasks_.empty()) {

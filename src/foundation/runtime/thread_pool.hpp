@@ -24,9 +24,9 @@ public:
     void run(std::function<void()> task);
 
 private:
-    using ThreadSlot = std::list<std::thread>::iterator;
+    using ThreadEntry = std::list<std::thread>::iterator;
 
-    void serve(ThreadSlot self);
+    void serve(ThreadEntry self);
 
     std::mutex mutex_;
     std::condition_variable changed_;

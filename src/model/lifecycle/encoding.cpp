@@ -39,7 +39,7 @@ std::string Marker::added_to(std::string_view headers) const {
     if (expires_at) fields.push_back({"expires_at", quote_json(format_timestamp(*expires_at))});
     if (!table.empty()) fields.push_back({"table", quote_json(table)});
     if (has_parents) fields.push_back({"after", "true"});
-    if (!group.empty()) fields.push_back({"group", quote_json(group)});
+    if (!job_group.empty()) fields.push_back({"group", quote_json(job_group)});
     auto members = split_json_object(headers).value_or(JsonMembers());
     std::erase_if(members, [](const JsonMember& one) { return one.name == header; });
     members.push_back({std::string(header), join_json_object(fields)});
@@ -57,13 +57,13 @@ std::optional<Marker> Marker::take_from(std::string& headers) {
         if (field.name == "expires_at") marker.expires_at = as_timestamp(column_value(field));
         if (field.name == "table") marker.table = as_text(column_value(field)).value_or("");
         if (field.name == "after") marker.has_parents = true;
-        if (field.name == "group") marker.group = as_text(column_value(field)).value_or("");
+        if (field.name == "group") marker.job_group = as_text(column_value(field)).value_or("");
         if (field.name == "keep_ms")
             marker.keep_result = std::clamp<std::chrono::milliseconds>(
                 std::chrono::milliseconds(parse_number<std::int64_t>(field.json).value_or(0)), {},
                 max_duration);
     }
-    if (!is_text_id(marker.group)) marker.group.clear();
+    if (!is_text_id(marker.job_group)) marker.job_group.clear();
     members.erase(found);
     headers = join_json_object(members);
     return marker;

@@ -53,7 +53,7 @@ struct Marker {
     std::optional<std::chrono::milliseconds> keep_result = {};
     bool result_is_optional = false; // it is kept only because the job is in a job group
     bool has_parents = false;
-    std::string group = {};
+    std::string job_group = {};
     std::optional<Timestamp> expires_at = {};
     std::string table = {}; // where the deadline applies, which is not in a dead-letter table
 
@@ -68,7 +68,8 @@ struct Marker {
 
 // The event by which a job is replaced with one of the job group `new_group`, which may be empty.
 [[nodiscard]] inline Event replacement_of(const Marker& job, std::string_view new_group) {
-    return !new_group.empty() && job.group == new_group ? Event::replace_member : Event::replace;
+    return !new_group.empty() && job.job_group == new_group ? Event::replace_member
+                                                            : Event::replace;
 }
 
 } // namespace rowq::detail::lifecycle

@@ -144,7 +144,7 @@ std::vector<Value> TableSpec::values(Status status) const {
 
 void TableSpec::set_ordering(Ordering order) noexcept {
     ordering_ = order;
-    fifo_ = groups_by_queue(order);
+    fifo_ = orders_by_queue(order);
     fifo_order_ = fifo_ ? fifo_order_of(order) : FifoOrder::relaxed;
 }
 
@@ -165,9 +165,9 @@ TableSpec TableSpec::named(std::string name) const {
     return table;
 }
 
-TableSpec TableSpec::with_key_scope(KeyScope scope) const {
+TableSpec TableSpec::with_key_access(KeyAccess access) const {
     TableSpec table = *this;
-    table.key_scope_ = scope;
+    table.key_access_ = access;
     return table;
 }
 
@@ -251,7 +251,7 @@ void TableSpec::order_by_key(FifoOrder order) {
     for (auto& column : columns_) {
         if (column.role == Role::partition_key) column.role = Role::queue;
     }
-    fifo_ = all_groups_ = ordered_by_key_ = true;
+    fifo_ = all_fifo_groups_ = ordered_by_key_ = true;
     ordering_ = key_ordering(order);
     fifo_order_ = order;
 }
@@ -273,7 +273,7 @@ std::string_view to_string(Role role) noexcept {
         "id",           "queue",        "priority",      "due_at",      "attempt",
         "locked_until", "processed_at", "partition_key", "headers",     "payload",
         "status",       "locked_by",    "failed_at",     "last_error",  "errors",
-        "created_at",   "bucket",       "unique_key",    "unique_slot", "kind",
+        "created_at",   "shard",        "unique_key",    "unique_slot", "kind",
         "started_at",   "order_by",     "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }

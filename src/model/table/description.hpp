@@ -85,7 +85,7 @@ inline constexpr std::array all_statuses{
 enum class FifoOrder : std::uint8_t { strict, strict_skip_dead, relaxed };
 
 [[nodiscard]] constexpr bool has_groups(Ordering order) noexcept {
-    return groups_by_key(order) || groups_by_queue(order);
+    return orders_by_key(order) || orders_by_queue(order);
 }
 [[nodiscard]] Ordering key_ordering(FifoOrder order) noexcept;
 [[nodiscard]] Ordering queue_ordering(FifoOrder order) noexcept;
@@ -95,7 +95,7 @@ enum class FifoOrder : std::uint8_t { strict, strict_skip_dead, relaxed };
 [[nodiscard]] std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept;
 
 // How a table's statements use the index on its partition key.
-enum class KeyScope : std::uint8_t {
+enum class KeyAccess : std::uint8_t {
     none,     // they read the queue in claim order, whatever the key
     one_key,  // they read the jobs of the key Parameter::key
     null_key, // they read the jobs without a key
@@ -272,7 +272,7 @@ public:
     }
 
     // True if the jobs are spread over shards; see table/shards.hpp.
-    [[nodiscard]] bool sharded() const noexcept { return has(Role::bucket); }
+    [[nodiscard]] bool sharded() const noexcept { return has(Role::shard); }
 
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
@@ -285,11 +285,13 @@ public:
     void make_fair() noexcept { fair_ = true; }
 
     // A copy whose claim index is the one that has the partition key after the queue.
-    [[nodiscard]] TableSpec with_key_scope(KeyScope scope) const;
-    [[nodiscard]] KeyScope key_scope() const noexcept { return key_scope_; }
-    [[nodiscard]] bool reads_by_key() const noexcept { return key_scope_ != KeyScope::none; }
+    [[nodiscard]] TableSpec with_key_access(KeyAccess access) const;
+    [[nodiscard]] KeyAccess key_access() const noexcept { return key_access_; }
+    [[nodiscard]] bool reads_by_key() const noexcept { return key_access_ != KeyAccess::none; }
     // Whether statements step through the values of the last of indexed_queue_columns().
-    [[nodiscard]] bool scans_groups() const noexcept { return all_groups_ || reads_by_key(); }
+    [[nodiscard]] bool scans_fifo_groups() const noexcept {
+        return all_fifo_groups_ || reads_by_key();
+    }
 
     // The declared order. Order by key changes the roles, and so waits for order_by_key().
     [[nodiscard]] Ordering ordering() const noexcept { return ordering_.value_or(Ordering::none); }
@@ -319,9 +321,9 @@ public:
     }
 
     // True if the subscription reads all FIFO groups instead of one.
-    [[nodiscard]] bool all_groups() const noexcept { return all_groups_; }
-    void read_all_groups() noexcept {
-        all_groups_ = true;
+    [[nodiscard]] bool all_fifo_groups() const noexcept { return all_fifo_groups_; }
+    void read_all_fifo_groups() noexcept {
+        all_fifo_groups_ = true;
         filter_column_.clear();
     }
 
@@ -408,12 +410,12 @@ private:
     std::set<int> attempt_limits_;
     std::vector<std::string> kinds_;
     std::optional<Id> only_job_;
-    bool all_groups_ = false;
+    bool all_fifo_groups_ = false;
     bool has_custom_claim_ = false;
     bool ordered_by_key_ = false;
     bool fair_ = false;
     bool guards_leases_ = false;
-    KeyScope key_scope_ = KeyScope::none;
+    KeyAccess key_access_ = KeyAccess::none;
 };
 
 } // namespace rowq::detail

@@ -1,4 +1,4 @@
-// The values of a bucket column, by which Citus spreads the jobs of one queue over its shards.
+// The values of a shard column, by which Citus spreads the jobs of one queue over its shards.
 #pragma once
 
 #include <array>

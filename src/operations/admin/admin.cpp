@@ -328,23 +328,23 @@ std::vector<std::string> redrive_from_step(
     return rewind.forgotten;
 }
 
-// Implements Admin::cancel_group() and Admin::cancel_with_children(). The queued jobs come first, or workers
+// Implements Admin::cancel_job_group() and Admin::cancel_with_children(). The queued jobs come first, or workers
 // would only replace the running ones by them.
 class WorkflowCanceller {
 public:
     explicit WorkflowCanceller(const Source& source) : source_(source) {}
 
-    CancelCounts cancel_group(const std::string& name, std::chrono::milliseconds wait) {
+    CancelCounts cancel_job_group(const std::string& name, std::chrono::milliseconds wait) {
         store_.check_name("a job group", name);
         cancel_in_flight(cancel_queued(close_for_good(name)), wait);
-        workflow::resolve_now(store_, {sql::scope::of(sql::scope::group, name)});
+        workflow::resolve_now(store_, {sql::owner::of(sql::owner::job_group, name)});
         source_.wake();
         return result_;
     }
 
     // Parents go first, so that none reacts to the end of its child, or pushes another.
     CancelCounts cancel_with_children(const Id& id, std::chrono::milliseconds wait) {
-        workflow::Names generation{sql::scope::of(sql::scope::job, store_.key_of(id))};
+        workflow::Names generation{sql::owner::of(sql::owner::job, store_.key_of(id))};
         const auto own = cancel_job(JobTables(source_.open()), id, false, wait);
         result_.cancelled = own == CancelResult::cancelled || own == CancelResult::deleted ? 1 : 0;
         result_.requested = own == CancelResult::requested ? 1 : 0;
@@ -352,8 +352,8 @@ public:
         while (!generation.empty()) {
             for (const auto& child :
                  workflow::children_of(store_, std::exchange(generation, {}), family)) {
-                const bool is_group = child.starts_with(sql::scope::group);
-                for (const auto& job : is_group ? close_for_good(sql::scope::subject(child))
+                const bool is_group = child.starts_with(sql::owner::job_group);
+                for (const auto& job : is_group ? close_for_good(sql::owner::subject(child))
                                                 : workflow::Names{child}) {
                     if (family.insert(job).second) generation.push_back(job);
                 }
@@ -369,16 +369,16 @@ public:
     }
 
 private:
-    // Returns the scopes of the members to cancel.
+    // Returns the owners of the members to cancel.
     workflow::Names close_for_good(const std::string& name) {
-        if (const auto group = workflow::Reader(store_).group(name);
+        if (const auto group = workflow::Reader(store_).job_group(name);
             group.complete() && !group.cancelled)
             return {};
-        store_.write(store_.close_group(name, ResultState::cancelled));
+        store_.write(store_.close_job_group(name, ResultState::cancelled));
         workflow::Names members;
-        for (const auto& scope :
+        for (const auto& owner :
              store_.read(sql::select_cancellable_members(store_.statements(), name)).values)
-            members.push_back(as_text(scope).value_or(""));
+            members.push_back(as_text(owner).value_or(""));
         return members;
     }
 
@@ -390,15 +390,15 @@ private:
             const auto some = members.first(std::min(members.size(), members_per_action));
             members = members.subspan(some.size());
             workflow::Names jobs;
-            for (const auto& scope : some) jobs.push_back(sql::scope::subject(scope));
+            for (const auto& owner : some) jobs.push_back(sql::owner::subject(owner));
             const auto count =
                 BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
             result_.cancelled += count;
             if (count == std::ssize(jobs)) continue;
-            for (const auto& [scope, promise] :
+            for (const auto& [owner, promise] :
                  workflow::Reader(store_).promises({some.begin(), some.end()})) {
                 if (promise.state == ResultState::pending)
-                    skipped.push_back(store_.id_of(sql::scope::subject(scope)));
+                    skipped.push_back(store_.id_of(sql::owner::subject(owner)));
             }
         }
         return skipped;
@@ -422,10 +422,10 @@ private:
         workflow::Names ended;
         for (const auto& job : jobs) {
             if (job.result != CancelResult::requested)
-                ended.push_back(sql::scope::of(sql::scope::job, rowq::to_string(job.id)));
+                ended.push_back(sql::owner::of(sql::owner::job, rowq::to_string(job.id)));
         }
         result_.requested += std::ssize(jobs) - std::ssize(ended);
-        for (const auto& [scope, promise] : workflow::Reader(store_).promises(ended)) {
+        for (const auto& [owner, promise] : workflow::Reader(store_).promises(ended)) {
             if (promise.state != ResultState::done) ++result_.cancelled;
         }
     }
@@ -522,25 +522,26 @@ std::optional<JobWorkflow> Admin::workflow(const Id& id, std::size_t value_bytes
     return admin::WorkflowReader(admin::JobTables(source_->open())).workflow_of(id, value_bytes);
 }
 
-GroupPage Admin::groups(const std::string& after, std::size_t limit) const {
-    return admin::WorkflowReader(admin::JobTables(source_->open())).groups(after, limit);
+JobGroupPage Admin::job_groups(const std::string& after, std::size_t limit) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).job_groups(after, limit);
 }
 
-std::optional<GroupDetails> Admin::show_group(const std::string& name) const {
-    return admin::WorkflowReader(admin::JobTables(source_->open())).show_group(name);
+std::optional<JobGroupDetails> Admin::show_job_group(const std::string& name) const {
+    return admin::WorkflowReader(admin::JobTables(source_->open())).show_job_group(name);
 }
 
-CancelCounts Admin::cancel_group(const std::string& name, std::chrono::milliseconds wait) const {
-    return admin::WorkflowCanceller(*source_).cancel_group(name, wait);
+CancelCounts Admin::cancel_job_group(
+    const std::string& name, std::chrono::milliseconds wait) const {
+    return admin::WorkflowCanceller(*source_).cancel_job_group(name, wait);
 }
 
 CancelCounts Admin::cancel_with_children(const Id& id, std::chrono::milliseconds wait) const {
     return admin::WorkflowCanceller(*source_).cancel_with_children(id, wait);
 }
 
-void Admin::remove_from_group(const std::string& name, const Id& member) const {
+void Admin::remove_from_job_group(const std::string& name, const Id& member) const {
     auto store = admin::workflow_store(source_->open());
-    detail::workflow::remove_from_group(store, name, member);
+    detail::workflow::remove_from_job_group(store, name, member);
     source_->wake();
 }
 

@@ -27,7 +27,7 @@ namespace {
 
 void require_key_column(const sql::Catalog& catalog, std::string_view table, Ordering order) {
     const auto* key = catalog.find("partition_key");
-    if (!groups_by_key(order) || (key != nullptr && !key->nullable)) return;
+    if (!orders_by_key(order) || (key != nullptr && !key->nullable)) return;
     throw Error(
         ErrorCode::schema,
         "order by key needs a partition_key column that is NOT NULL: alter the table first, or create another")
@@ -166,7 +166,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         options.lock_key.empty() || options.claim == ClaimStrategy::advisory,
         "only the advisory strategy has a lock key: set claim to ClaimStrategy::advisory");
     require(
-        options.claim != ClaimStrategy::advisory || !groups_by_key(order),
+        options.claim != ClaimStrategy::advisory || !orders_by_key(order),
         "the advisory strategy keeps no order: choose leases or row locks");
     require(
         !options.distributed || (options.claim == ClaimStrategy::lease &&

@@ -128,7 +128,7 @@ sql::JobView JobTables::narrowed_to(const Id& job, sql::JobView view) const {
     auto& database = target_.database;
     query::ShardMap shards(database, view.t.table);
     if (const auto shard = shards.shard_of(job, database.lock_limits(default_lock_timeout)))
-        view.t.in_shard = view.t.equals(Role::bucket, std::to_string(*shard));
+        view.t.in_shard = view.t.equals(Role::shard, std::to_string(*shard));
     return view;
 }
 

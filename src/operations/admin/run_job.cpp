@@ -107,7 +107,7 @@ private:
         content.kind = job.kind;
         for (auto config : core_.subscriptions()) {
             auto& options = *config.options;
-            if (options.inbox || (config.queue != job.queue && !config.table.all_groups()) ||
+            if (options.inbox || (config.queue != job.queue && !config.table.all_fifo_groups()) ||
                 !consume::JobPolicies(config.table, options, config.handler, {})
                      .has_handler_for(content))
                 continue;

@@ -13,16 +13,16 @@ namespace rowq::detail::admin {
 
 namespace {
 
-WorkflowNode::Type type_of_scope(std::string_view scope) {
+WorkflowNode::Type type_of_owner(std::string_view owner) {
     using Type = WorkflowNode::Type;
-    if (scope.starts_with(sql::scope::job)) return Type::job;
-    if (scope.starts_with(sql::scope::group)) return Type::group;
-    if (scope.starts_with(sql::scope::signal)) return Type::signal;
-    return scope.starts_with(sql::scope::sleep) ? Type::sleep : Type::event;
+    if (owner.starts_with(sql::owner::job)) return Type::job;
+    if (owner.starts_with(sql::owner::job_group)) return Type::job_group;
+    if (owner.starts_with(sql::owner::signal)) return Type::signal;
+    return owner.starts_with(sql::owner::sleep) ? Type::sleep : Type::event;
 }
 
 bool is_job_or_group(WorkflowNode::Type type) {
-    return type == WorkflowNode::Type::job || type == WorkflowNode::Type::group;
+    return type == WorkflowNode::Type::job || type == WorkflowNode::Type::job_group;
 }
 
 // Fills in what follows from a node's promise and row.
@@ -54,14 +54,14 @@ public:
     explicit GraphSearch(WorkflowReader& reader) : reader_(reader) {}
 
     WorkflowGraph around(const std::string& start) && {
-        scopes_ = {start};
-        for (std::size_t next = 0, loaded = 0; next < scopes_.size(); ++next) {
+        owners_ = {start};
+        for (std::size_t next = 0, loaded = 0; next < owners_.size(); ++next) {
             if (next == loaded) {
-                reader_.load(scopes_);
-                loaded = scopes_.size();
+                reader_.load(owners_);
+                loaded = owners_.size();
             }
-            const std::string scope = scopes_[next]; // expand() appends
-            expand(scope, next == 0 ? 12 : 6);
+            const std::string owner = owners_[next]; // expand() appends
+            expand(owner, next == 0 ? 12 : 6);
         }
         return std::move(graph_);
     }
@@ -71,17 +71,19 @@ private:
     static constexpr std::size_t max_nodes = 50;
 
     // Follows up to `width` edges in each direction. Jobs that share only an event are unrelated.
-    void expand(const std::string& scope, std::size_t width) {
-        const auto& node = reader_.node(scope);
+    void expand(const std::string& owner, std::size_t width) {
+        const auto& node = reader_.node(owner);
         const auto& shown = graph_.nodes.emplace_back(node.shown);
         if (!is_job_or_group(shown.type)) return;
-        if (node.promise && !node.promise->group.empty())
-            link(scope, sql::scope::of(sql::scope::group, node.promise->group), Relation::member);
+        if (node.promise && !node.promise->job_group.empty())
+            link(
+                owner, sql::owner::of(sql::owner::job_group, node.promise->job_group),
+                Relation::member);
         if (shown.type == WorkflowNode::Type::job)
             link_waits(sql::select_waits_of(sql_, shown.name, width + 1), width);
         else
-            link_members(scope, width);
-        link_waits(sql::select_waits_for(sql_, scope, width + 1), width);
+            link_members(owner, width);
+        link_waits(sql::select_waits_for(sql_, owner, width + 1), width);
     }
 
     void link_waits(const sql::Statement& select, std::size_t width) {
@@ -89,11 +91,11 @@ private:
         keep_first(waits, width);
         for (const auto& wait : waits) {
             // The steps show sleeps, and how the earlier waits for events have ended.
-            const auto type = type_of_scope(wait.scope);
+            const auto type = type_of_owner(wait.owner);
             if (type == WorkflowNode::Type::sleep || (!is_job_or_group(type) && wait.version <= 0))
                 continue;
             link(
-                wait.scope, sql::scope::of(sql::scope::job, wait.job),
+                wait.owner, sql::owner::of(sql::owner::job, wait.job),
                 wait.is_for_parent() ? Relation::after : Relation::await);
         }
     }
@@ -102,10 +104,10 @@ private:
         using enum ResultState;
         constexpr std::array states{dead, dropped, pending, cancelled, expired, deleted, done};
         auto members = sql::WorkflowSql::read_promises(reader_.store().read(
-            sql_.sample_members(sql::scope::subject(group), states, width + 1)));
+            sql_.sample_members(sql::owner::subject(group), states, width + 1)));
         keep_first(members, width);
         std::ranges::sort(members, {}, &sql::Promise::ordinal);
-        for (const auto& member : members) link(member.scope, group, Relation::member);
+        for (const auto& member : members) link(member.owner, group, Relation::member);
     }
 
     void keep_first(auto& rows, std::size_t count) {
@@ -122,16 +124,16 @@ private:
     }
 
     // Returns max_nodes if there is no room for a new node.
-    std::size_t index_of(const std::string& scope) {
+    std::size_t index_of(const std::string& owner) {
         const auto index =
-            static_cast<std::size_t>(std::ranges::find(scopes_, scope) - scopes_.begin());
-        if (index == scopes_.size() && index < max_nodes) scopes_.push_back(scope);
+            static_cast<std::size_t>(std::ranges::find(owners_, owner) - owners_.begin());
+        if (index == owners_.size() && index < max_nodes) owners_.push_back(owner);
         return index;
     }
 
     WorkflowReader& reader_;
     const sql::WorkflowSql& sql_ = reader_.store().statements();
-    workflow::Names scopes_; // in the order of the nodes
+    workflow::Names owners_; // in the order of the nodes
     std::set<std::pair<std::size_t, std::size_t>> linked_;
     WorkflowGraph graph_;
 };
@@ -176,7 +178,7 @@ StepInfo describe_step(const workflow::Record& record, Timestamp now) {
     } else if (record.name.deadline() && !record.value) {
         step.state = "timed_out";
     } else if (type == Type::any) {
-        step.value = sql::scope::display_name(workflow::take_field(fields));
+        step.value = sql::owner::display_name(workflow::take_field(fields));
     } else if (!value.empty() && step.type != "await") {
         step.value = record.state == State::done ? value : workflow::take_field(fields);
     }
@@ -221,39 +223,40 @@ bool WorkflowReader::is_available() try {
     return false;
 }
 
-void WorkflowReader::load(const workflow::Names& scopes) {
+void WorkflowReader::load(const workflow::Names& owners) {
     workflow::Names unread;
     std::vector<Id> ids;
-    for (const auto& scope : scopes) {
-        const WorkflowNode shown{type_of_scope(scope), sql::scope::display_name(scope)};
-        if (!nodes_.try_emplace(scope, Node{shown}).second) continue;
-        unread.push_back(scope);
+    for (const auto& owner : owners) {
+        const WorkflowNode shown{type_of_owner(owner), sql::owner::display_name(owner)};
+        if (!nodes_.try_emplace(owner, Node{shown}).second) continue;
+        unread.push_back(owner);
         if (shown.type == WorkflowNode::Type::job) ids.emplace_back(shown.name);
     }
     std::map<std::string, JobInfo> jobs;
     if (const auto filter = ids.empty() ? std::nullopt : tables_.checked({.ids = ids})) {
         for (auto& [id, job] : read_job_infos(tables_, tables_.views().front(), *filter, 0))
-            jobs[sql::scope::of(sql::scope::job, rowq::to_string(id))] = std::move(job);
+            jobs[sql::owner::of(sql::owner::job, rowq::to_string(id))] = std::move(job);
     }
     auto reader = rows();
     auto promises = reader.promises(unread);
     reader.omit_reused_ids(promises);
-    for (const auto& scope : unread) {
-        Node& one = nodes_.at(scope);
-        if (auto job = jobs.extract(scope)) one.job = std::move(job.mapped());
-        if (auto promise = promises.extract(scope)) one.promise = std::move(promise.mapped());
-        if (one.promise && one.shown.type == WorkflowNode::Type::group &&
+    for (const auto& owner : unread) {
+        Node& one = nodes_.at(owner);
+        if (auto job = jobs.extract(owner)) one.job = std::move(job.mapped());
+        if (auto promise = promises.extract(owner)) one.promise = std::move(promise.mapped());
+        if (one.promise && one.shown.type == WorkflowNode::Type::job_group &&
             one.promise->state == ResultState::deleted)
             one.promise.reset();
-        if (one.promise && !reader.was_corrected(scope)) one.changed_at = one.promise->changed_at;
+        if (one.promise && !reader.was_corrected(owner)) one.changed_at = one.promise->changed_at;
         derive_node_state(one);
     }
 }
 
-const WorkflowReader::Node& WorkflowReader::node(const std::string& scope) {
-    if (!nodes_.contains(scope)) load({scope});
-    Node& found = nodes_.at(scope);
-    if (found.shown.type == WorkflowNode::Type::group && found.promise && !found.shown.group)
+const WorkflowReader::Node& WorkflowReader::node(const std::string& owner) {
+    if (!nodes_.contains(owner)) load({owner});
+    Node& found = nodes_.at(owner);
+    if (found.shown.type == WorkflowNode::Type::job_group && found.promise &&
+        !found.shown.job_group)
         count_members(found);
     return found;
 }
@@ -264,12 +267,12 @@ void WorkflowReader::count_members(Node& group) {
     group.pending_members = std::move(pending_members);
     group.ended = counts.complete();
     group.failed = group.ended && !counts.succeeded();
-    group.shown.state = group_state(counts);
-    group.shown.group = std::move(counts);
+    group.shown.state = job_group_state(counts);
+    group.shown.job_group = std::move(counts);
 }
 
 JobWait WorkflowReader::describe(const sql::Wait& wait) {
-    const Node& target = node(wait.scope);
+    const Node& target = node(wait.owner);
     JobWait described{
         target.shown, target.ended, target.failed, wait.until,
         wait.relation == sql::Wait::Relation::awaits_any};
@@ -283,9 +286,9 @@ std::vector<JobWait> WorkflowReader::waits_of(const std::string& job) {
     auto waits = sql::WorkflowSql::read_waits(
         store_.read(sql::select_waits_of(store_.statements(), job, workflow::max_parents + 1)));
     std::erase_if(waits, [](const sql::Wait& wait) { return wait.version <= 0; });
-    workflow::Names scopes;
-    for (const auto& wait : waits) scopes.push_back(wait.scope);
-    load(scopes);
+    workflow::Names owners;
+    for (const auto& wait : waits) owners.push_back(wait.owner);
+    load(owners);
     std::vector<JobWait> described;
     for (const auto& wait : waits) described.push_back(describe(wait));
     std::ranges::stable_sort(described, {}, &JobWait::ended);
@@ -320,9 +323,9 @@ void WorkflowReader::add_steps(
     std::ranges::reverse(found.steps);
     auto waits = workflow::Reader(store_).waits_and_jobs({job}).waits;
     for (const auto& wait : waits[job]) {
-        if (const auto type = type_of_scope(wait.scope); !is_job_or_group(type) && !wait.until)
+        if (const auto type = type_of_owner(wait.owner); !is_job_or_group(type) && !wait.until)
             found.steps.push_back(
-                {.name = sql::scope::display_name(wait.scope),
+                {.name = sql::owner::display_name(wait.owner),
                  .type = std::string(to_string(type)),
                  .state = "pending",
                  .recorded_at = began_at(wait)});
@@ -341,56 +344,57 @@ std::optional<StepInfo> WorkflowReader::last_failed_step(const std::string& job)
 std::optional<JobWorkflow> WorkflowReader::workflow_of(const Id& id, std::size_t value_bytes) {
     const auto canonical = canonical_id(tables_.target(), id);
     if (!canonical || !is_available()) return std::nullopt;
-    const auto job = rowq::to_string(*canonical), scope = sql::scope::of(sql::scope::job, job);
+    const auto job = rowq::to_string(*canonical), owner = sql::owner::of(sql::owner::job, job);
     JobWorkflow found;
     auto reader = rows();
-    auto own = reader.promises({scope}, true);
+    auto own = reader.promises({owner}, true);
     reader.omit_reused_ids(own);
     for (const auto& [name, promise] : own) {
         found.result = store_.result_of(promise);
         found.result_truncated = truncate_value(found.result->value, value_bytes);
         if (reader.was_corrected(name)) found.result->ended_at.reset(); // nothing records that time
-        if (!promise.group.empty())
-            found.group = node(sql::scope::of(sql::scope::group, promise.group)).shown.group;
+        if (!promise.job_group.empty())
+            found.job_group =
+                node(sql::owner::of(sql::owner::job_group, promise.job_group)).shown.job_group;
     }
-    if (node(scope).job) found.waits = waits_of(job);
+    if (node(owner).job) found.waits = waits_of(job);
     add_steps(job, value_bytes, found);
-    found.graph = GraphSearch(*this).around(scope);
+    found.graph = GraphSearch(*this).around(owner);
     if (!found.result && found.waits.empty() && found.steps.empty() && found.graph.edges.empty())
         return std::nullopt;
     return found;
 }
 
-GroupPage WorkflowReader::groups(const std::string& after, std::size_t limit) {
+JobGroupPage WorkflowReader::job_groups(const std::string& after, std::size_t limit) {
     constexpr std::int64_t max_members = 100'000;
     if (limit < 1 || limit > 1'000)
         throw tables_.invalid("the limit of a page must be from 1 to 1000");
     if (!after.empty()) store_.check_name("a job group", after);
-    workflow::Names scopes;
+    workflow::Names owners;
     for (auto& group : sql::WorkflowSql::read_promises(
              store_.read(sql::select_groups(store_.statements(), after, false, limit + 1))))
-        scopes.push_back(std::move(group.scope));
-    load(scopes);
-    GroupPage page{.more = scopes.size() > limit};
+        owners.push_back(std::move(group.owner));
+    load(owners);
+    JobGroupPage page{.more = owners.size() > limit};
     std::int64_t members = 0;
-    for (const auto& scope : scopes) {
-        if (page.groups.size() == limit || members >= max_members)
-            return {std::move(page.groups), true};
-        if (const auto& group = node(scope).shown.group) {
+    for (const auto& owner : owners) {
+        if (page.job_groups.size() == limit || members >= max_members)
+            return {std::move(page.job_groups), true};
+        if (const auto& group = node(owner).shown.job_group) {
             members += group->pending + group->done + group->failed;
-            page.groups.push_back(*group);
+            page.job_groups.push_back(*group);
         }
     }
-    page.more &= !page.groups.empty(); // all may have expired meanwhile
+    page.more &= !page.job_groups.empty(); // all may have expired meanwhile
     return page;
 }
 
-std::optional<GroupDetails> WorkflowReader::show_group(const std::string& name) {
+std::optional<JobGroupDetails> WorkflowReader::show_job_group(const std::string& name) {
     store_.check_name("a job group", name);
-    const auto scope = sql::scope::of(sql::scope::group, name);
-    const auto& group = node(scope).shown.group;
+    const auto owner = sql::owner::of(sql::owner::job_group, name);
+    const auto& group = node(owner).shown.job_group;
     if (!group) return std::nullopt;
-    return GroupDetails{*group, GraphSearch(*this).around(scope)};
+    return JobGroupDetails{*group, GraphSearch(*this).around(owner)};
 }
 
 } // namespace rowq::detail::admin
@@ -398,14 +402,15 @@ std::optional<GroupDetails> WorkflowReader::show_group(const std::string& name) 
 namespace rowq {
 
 std::string_view to_string(WorkflowNode::Type type) noexcept {
-    return std::array{"job", "group", "event", "sleep", "signal"}[static_cast<std::size_t>(type)];
+    return std::array{
+        "job", "job group", "event", "sleep", "signal"}[static_cast<std::size_t>(type)];
 }
 
 std::string_view to_string(WorkflowGraph::Relation relation) noexcept {
     return std::array{"after", "await", "member"}[static_cast<std::size_t>(relation)];
 }
 
-std::string_view group_state(const GroupStatus& group) noexcept {
+std::string_view job_group_state(const JobGroupStatus& group) noexcept {
     if (group.cancelled) return "cancelled";
     if (group.complete()) return group.succeeded() ? "done" : "failed";
     return group.closed ? "closed" : "open";

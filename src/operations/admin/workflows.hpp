@@ -7,7 +7,7 @@
 namespace rowq::detail::admin {
 
 // This gives up on a locked table. Nodes are named by their
-// scopes, and each is read once. `tables` must outlive the object.
+// owners, and each is read once. `tables` must outlive the object.
 class WorkflowReader {
 public:
     struct Node {
@@ -30,8 +30,8 @@ public:
     [[nodiscard]] workflow::Reader rows() { return workflow::Reader(store_); }
 
     // Reads many nodes at once, except for the members of groups.
-    void load(const workflow::Names& scopes);
-    [[nodiscard]] const Node& node(const std::string& scope);
+    void load(const workflow::Names& owners);
+    [[nodiscard]] const Node& node(const std::string& owner);
     [[nodiscard]] JobWait describe(const sql::Wait& wait);
     // See JobWorkflow::waits. `job` is the text of a canonical id.
     [[nodiscard]] std::vector<JobWait> waits_of(const std::string& job);
@@ -39,8 +39,8 @@ public:
 
     // These implement the methods of Admin.
     [[nodiscard]] std::optional<JobWorkflow> workflow_of(const Id& id, std::size_t value_bytes);
-    [[nodiscard]] GroupPage groups(const std::string& after, std::size_t limit);
-    [[nodiscard]] std::optional<GroupDetails> show_group(const std::string& name);
+    [[nodiscard]] JobGroupPage job_groups(const std::string& after, std::size_t limit);
+    [[nodiscard]] std::optional<JobGroupDetails> show_job_group(const std::string& name);
 
 private:
     void count_members(Node& group);

@@ -51,7 +51,7 @@ void review(Proposal& proposal, Broker& broker, db::Database& database) try {
     for (const auto& finding : preflight::role_warnings(table, catalog))
         proposal.notes.push_back("WARNING: " + finding.text() + ".");
     proposal.preview = preview_table(broker, described);
-    if (groups_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
+    if (orders_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
     if (!index_advice(dialect, table, catalog).empty())
         proposal.indexes = required_indexes_ddl(dialect, table);
 } catch (const Error& error) {
@@ -74,7 +74,7 @@ void add_registration(Proposal& proposal, db::Database& database) {
         proposal.settings.push_back({"lock_key", registered->lock_key});
     if (!registered->order) return;
     std::erase_if(proposal.settings, [&](const Setting& setting) {
-        return (setting.key == "partition_key" && groups_by_queue(*registered->order)) ||
+        return (setting.key == "partition_key" && orders_by_queue(*registered->order)) ||
                setting.key == "null_queue";
     });
     proposal.settings.push_back({"order", to_string(*registered->order)});

@@ -173,7 +173,7 @@ private:
              {"queue", "kind", "priority", "attempt", "headers", "payload", "created_at",
               "locked_until", "processed_at", "failed_at", "errors", "partition_key"})
             own(role, role);
-        if (sql::is_bucket_column(survey_.catalog().find("bucket"))) own("bucket", "bucket");
+        if (sql::is_shard_column(survey_.catalog().find("bucket"))) own("shard", "bucket");
     }
 
     void settle_status() {

@@ -45,7 +45,7 @@ std::vector<std::string> map_labels(
     std::map<Meaning, std::vector<std::string>> found;
     for (const auto& value : values) found[meaning_of(value)].push_back(value);
     auto unclear = found[Meaning::unknown];
-    // Of several words for waiting, all but the default may stand for parked jobs.
+    // Of several words for waiting, all but the default may stand for jobs that are held back.
     auto pending = found[Meaning::waiting];
     if (pending.size() > 1) {
         unclear.insert(unclear.end(), pending.begin(), pending.end());

@@ -29,7 +29,7 @@ bool is_primary_key(const sql::Catalog& catalog, const sql::CatalogColumn& colum
 
 // Only the standard table has shards, and its ids come from one sequence.
 const sql::CatalogColumn* find_id_column(const sql::Catalog& catalog) {
-    const bool has_shards = sql::is_bucket_column(catalog.find("bucket"));
+    const bool has_shards = sql::is_shard_column(catalog.find("bucket"));
     const auto rank = [&](const sql::CatalogColumn& column) {
         const bool unique = catalog.is_unique({column.name, has_shards ? "bucket" : column.name});
         if (!unique && !catalog.ids_may_repeat) return 0;

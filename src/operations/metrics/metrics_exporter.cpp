@@ -57,7 +57,7 @@ void collect_limits(
         const Labels labels{
             {"table", label_value(table)},
             {"queue", label_value(limit.queue.empty() ? table : limit.queue)},
-            {"scope", limit.per_partition_key ? "key" : "queue"}};
+            {"per", limit.per_partition_key ? "key" : "queue"}};
         families.gauge(
             {"rowq_limit_reached", "Queues or partition keys that cannot start a job now."}, labels,
             status.reached);

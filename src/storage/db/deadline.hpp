@@ -18,7 +18,7 @@ inline constexpr std::chrono::milliseconds max_timeout = std::chrono::hours(24 *
 
 // Ends all waits for the server at the shutdown deadline. Waiting threads poll its descriptor
 // together with their socket, so it can be set while they wait. Thread safe.
-class ShutdownTimer {
+class ShutdownDeadline {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
@@ -37,10 +37,10 @@ private:
     platform::PollableFlag was_set_;
 };
 
-// Ends a wait at the time `at` or at that of the shared ShutdownTimer, whichever comes first.
+// Ends a wait at the time `at` or at that of the shared ShutdownDeadline, whichever comes first.
 struct Deadline {
     std::chrono::steady_clock::time_point at;
-    const ShutdownTimer* shutdown_timer = nullptr;
+    const ShutdownDeadline* shutdown = nullptr;
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
 
     // Restarts the timeout: moves the deadline to now plus the original duration.
@@ -52,15 +52,15 @@ struct Deadline {
 };
 
 [[nodiscard]] inline Deadline deadline_after(
-    std::chrono::milliseconds limit, const ShutdownTimer& shutdown_timer) {
+    std::chrono::milliseconds limit, const ShutdownDeadline& shutdown) {
     const auto now = std::chrono::steady_clock::now();
-    return {now + std::min(limit, max_timeout), &shutdown_timer, now};
+    return {now + std::min(limit, max_timeout), &shutdown, now};
 }
 
 // Returns the socket's poll events, 0 if the deadline passed first, or POLLHUP if poll() fails.
 [[nodiscard]] inline short wait_for(int socket, short events, Deadline deadline) {
     using std::chrono::milliseconds;
-    const ShutdownTimer* const timer = deadline.shutdown_timer;
+    const ShutdownDeadline* const timer = deadline.shutdown;
     std::array<pollfd, 2> ready{
         pollfd{socket, events, 0}, pollfd{timer != nullptr ? timer->descriptor() : -1, POLLIN, 0}};
     for (milliseconds longest_poll = std::chrono::hours(1);;) {

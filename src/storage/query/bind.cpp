@@ -63,7 +63,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
         return inputs.row == nullptr ? to_value(inputs.id)
                                      : argument_of_insert(parameter, inputs.row, written);
     case sql::Parameter::token: return inputs.token;
-    case sql::Parameter::stamp: return inputs.stamp;
+    case sql::Parameter::incarnation: return inputs.incarnation;
     case sql::Parameter::claimed_at: return inputs.claimed_at;
     case sql::Parameter::expiry: return inputs.expiry;
     case sql::Parameter::due_at: return inputs.due_at;
@@ -80,7 +80,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::key: return inputs.key;
     case sql::Parameter::shard: return std::int64_t{inputs.shard};
     case sql::Parameter::partition_keys: return list_or_null(inputs.partition_keys);
-    case sql::Parameter::held_groups: return list_or_null(inputs.held_groups);
+    case sql::Parameter::held_fifo_groups: return list_or_null(inputs.held_fifo_groups);
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
     case sql::Parameter::failed_attempt:
@@ -136,7 +136,7 @@ void read_output(
         if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
     case sql::Output::token: row.token = statement.token_encoding.decode(value); break;
-    case sql::Output::stamp: row.content.stamp = as_text(value).value_or(""); break;
+    case sql::Output::incarnation: row.content.incarnation = as_text(value).value_or(""); break;
     case sql::Output::headers: // PHP encodes an empty map as []
         if (auto text = as_text(value); text && *text != "[]")
             row.content.headers = std::move(*text);

@@ -77,8 +77,8 @@ struct Inputs {
     Value lock = {};
     std::string locks = {};
     Value version = {};
-    std::string partition_keys = {}; // empty: none, as for `held_groups`
-    std::string held_groups = {};
+    std::string partition_keys = {}; // empty: none, as for `held_fifo_groups`
+    std::string held_fifo_groups = {};
     std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
     int suspect_threshold = 0;                        // 0: none
@@ -89,7 +89,7 @@ struct Inputs {
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
     Value key = {};
     Shard shard = 0;
-    std::string stamp = {};
+    std::string incarnation = {};
     Timestamp claimed_at{};
 };
 

@@ -29,8 +29,8 @@ struct InitOptions {
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     std::optional<Ordering> order = {};
     bool key_index = false;   // add the index for claims of one partition key
-    bool sharded = false;     // PostgreSQL: add the bucket column
-    bool distributed = false; // have Citus distribute the table by its bucket column
+    bool sharded = false;     // PostgreSQL: add the shard column
+    bool distributed = false; // have Citus distribute the table by its shard column
     bool exists = false;      // the name resolves to a table, so the DDL omits it and its indexes
     bool has_required_key = false; // that table's partition key is NOT NULL
 

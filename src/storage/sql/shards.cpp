@@ -23,13 +23,13 @@ std::string position_of_text(std::string_view text) {
 constexpr const char* matches_no_row = "ctid = '(0,0)'";
 
 Sql in_listed_shards(const TableSql& t) {
-    return t.column(Role::bucket) + " = ANY(CAST(" + Parameter::ids + " AS integer[]))";
+    return t.column(Role::shard) + " = ANY(CAST(" + Parameter::ids + " AS integer[]))";
 }
 
 } // namespace
 
 TableSql for_one_shard(TableSql t) {
-    t.in_shard = t.equals(Role::bucket, Parameter::shard);
+    t.in_shard = t.equals(Role::shard, Parameter::shard);
     return t;
 }
 
@@ -45,7 +45,7 @@ std::string shard_of_new_job(std::string_view key, std::span<const Shard> shards
     return nth_shard(fmt::format("COALESCE({}, {} + {})", of_key, all_shards.size(), any), both);
 }
 
-std::string bucket_column_ddl() {
+std::string shard_column_ddl() {
     std::string text = fmt::format(
         "bucket integer NOT NULL\n        DEFAULT {}\n        CHECK (bucket = ANY('{{{}}}'))",
         nth_shard(fmt::format("CAST(floor(random() * {}) AS integer)", all_shards.size())),
@@ -55,7 +55,7 @@ std::string bucket_column_ddl() {
     return text;
 }
 
-bool is_bucket_column(const CatalogColumn* column) {
+bool is_shard_column(const CatalogColumn* column) {
     return column != nullptr && !column->nullable &&
            column->default_value.value_or("").find(
                fmt::format("'{:02x}'", fmt::join(all_shards, ""))) != std::string::npos;
@@ -65,7 +65,7 @@ bool is_bucket_column(const CatalogColumn* column) {
 Statement select_due_shards(const TableSql& t) {
     const auto scan = ordered_scan(t);
     return t.statement(
-        "SELECT " + t.column(Role::bucket) + ", " + t.id + " FROM " + t.name +
+        "SELECT " + t.column(Role::shard) + ", " + t.id + " FROM " + t.name +
             where({in_listed_shards(t), scan.filter, is_claimable(t)}) + scan.order_by + " LIMIT " +
             Parameter::limit,
         {Output::shard, Output::id});
@@ -73,13 +73,13 @@ Statement select_due_shards(const TableSql& t) {
 
 Statement select_shard_of_job(const TableSql& t) {
     return t.statement(
-        "SELECT " + t.column(Role::bucket) + " FROM " + t.name +
+        "SELECT " + t.column(Role::shard) + " FROM " + t.name +
         where({in_listed_shards(t), t.equals(Role::id, Parameter::id)}));
 }
 
 std::string select_nothing_in_shard(const TableSql& t, Shard shard) {
     return fmt::format(
-        "{} AND {} = {}", select_nothing_in_all_shards(t), t.column(Role::bucket), shard);
+        "{} AND {} = {}", select_nothing_in_all_shards(t), t.column(Role::shard), shard);
 }
 
 std::string select_nothing_in_all_shards(const TableSql& t) {
@@ -88,7 +88,7 @@ std::string select_nothing_in_all_shards(const TableSql& t) {
 
 Statement update_nothing_in_shards(const TableSql& t) {
     return t.statement(
-        "UPDATE " + t.name + " SET " + t.equals(Role::bucket, t.column(Role::bucket)) +
+        "UPDATE " + t.name + " SET " + t.equals(Role::shard, t.column(Role::shard)) +
         where({in_listed_shards(t), matches_no_row}));
 }
 

@@ -1,4 +1,4 @@
-// SQL for tables with a bucket column, which exist on PostgreSQL only. Citus runs a statement on one
+// SQL for tables with a shard column, which exist on PostgreSQL only. Citus runs a statement on one
 // shard if every mention of the table names the same shard. It runs other statements on all shards,
 // and then allows neither FOR UPDATE nor recursive or correlated queries.
 #pragma once
@@ -16,10 +16,10 @@ namespace rowq::detail::sql {
 // if that is empty.
 [[nodiscard]] std::string shard_of_new_job(std::string_view key, std::span<const Shard> shards);
 
-// The definition of the standard table's bucket column, whose constraint rejects the values that
+// The definition of the standard table's shard column, whose constraint rejects the values that
 // no worker would visit and the jobs of a partition key that are outside its shard.
-[[nodiscard]] std::string bucket_column_ddl();
-[[nodiscard]] bool is_bucket_column(const CatalogColumn* column); // judging by its default
+[[nodiscard]] std::string shard_column_ddl();
+[[nodiscard]] bool is_shard_column(const CatalogColumn* column); // judging by its default
 
 // Selects the shard and id of the first `limit` claimable jobs in the shards that `ids` lists.
 [[nodiscard]] Statement select_due_shards(const TableSql& t);

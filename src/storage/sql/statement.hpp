@@ -22,7 +22,7 @@ enum class Parameter : std::uint8_t {
     limit,              // integer: maximum number of rows
     id,                 // the job's id
     token,              // fencing token: the lease expiry that the claim stored
-    stamp,              // text: the job's Output::stamp
+    incarnation,        // text: the job's Output::incarnation
     claimed_at,         // when the job was claimed; not for leases
     expiry,             // the new lease expiry
     due_at,             // when the row is due again
@@ -41,7 +41,7 @@ enum class Parameter : std::uint8_t {
     partition_key,      // a new job's partition key: text, integer or NULL
     key,                // the partition key that a statement reads, or after which it starts
     partition_keys,     // list of the partition keys that a statement must skip; NULL: none
-    held_groups,        // list of the FIFO groups that a claim must skip; NULL: none
+    held_fifo_groups,   // list of the FIFO groups that a claim must skip; NULL: none
     shard,              // integer: the shard that a statement reads or changes
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none
@@ -70,7 +70,7 @@ enum class Output : std::uint8_t {
     id,
     attempt, // the value before this claim incremented it
     token,
-    stamp, // see TableSql::stamp()
+    incarnation, // see TableSql::incarnation()
     headers,
     payload,
     data, // row mode: in the order of the description

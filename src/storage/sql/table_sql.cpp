@@ -153,18 +153,19 @@ std::string TableSql::lock_key() const {
     return joined(parts, " || ");
 }
 
-bool TableSql::needs_stamp() const {
+bool TableSql::needs_incarnation() const {
     const bool has_row_locks = !dialect.capabilities().single_writer;
     return uses(ClaimStrategy::advisory) || (uses(ClaimStrategy::row_lock) && !has_row_locks);
 }
 
-std::string TableSql::stamp() const {
-    return needs_stamp() && has(Role::created_at) ? dialect.stable_text(column(Role::created_at))
-                                                  : "";
+std::string TableSql::incarnation() const {
+    return needs_incarnation() && has(Role::created_at)
+               ? dialect.stable_text(column(Role::created_at))
+               : "";
 }
 
-Sql TableSql::has_stamp() const {
-    return stamp().empty() ? Sql() : stamp() + " = " + Parameter::stamp;
+Sql TableSql::has_incarnation() const {
+    return incarnation().empty() ? Sql() : incarnation() + " = " + Parameter::incarnation;
 }
 
 RowChange TableSql::update_of(std::initializer_list<Role> written) const {
@@ -187,20 +188,20 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
         columns.push_back({counted ? before : attempt_number(), Output::attempt});
     }
     if (with_token) columns.push_back({column(Role::locked_until), Output::token});
-    if (!stamp().empty()) columns.push_back({stamp(), Output::stamp});
+    if (!incarnation().empty()) columns.push_back({incarnation(), Output::incarnation});
     if (has(Role::due_at)) columns.push_back({column(Role::due_at), Output::due_at});
     if (has(Role::created_at) && (!has(Role::due_at) || nullable(Role::due_at)))
         columns.push_back({column(Role::created_at), Output::created_at});
     if (has(Role::headers)) columns.push_back({column(Role::headers), Output::headers});
     if (has(Role::kind)) columns.push_back({as_text(column(Role::kind)), Output::kind});
-    if (table.all_groups()) columns.push_back(group_column());
+    if (table.all_fifo_groups()) columns.push_back(group_column());
     if (table.keyed())
         columns.push_back({as_text(column(Role::partition_key)), Output::partition_key});
     if (has(Role::unique_key)) columns.push_back({column(Role::unique_key), Output::unique_key});
     if (const auto* priority = find(Role::priority); priority != nullptr && is_integer(*priority))
         columns.push_back(
             {column(Role::priority) + " + 0", Output::job_priority}); // the sort key has its name
-    if (table.sharded()) columns.push_back({column(Role::bucket), Output::shard});
+    if (table.sharded()) columns.push_back({column(Role::shard), Output::shard});
     if (const auto& json = table.json_columns()) {
         for (const auto& each : json->headers)
             columns.push_back({readable(each.name), Output::json_column});

@@ -109,12 +109,12 @@ struct TableSql {
 
     // Whether a claimed job's row can be replaced by another with the same id, unnoticed. A row
     // lock prevents that, and a lease token reveals it.
-    [[nodiscard]] bool needs_stamp() const;
-    // If needs_stamp(), an expression that tells a job from its successors: its creation time, the
+    [[nodiscard]] bool needs_incarnation() const;
+    // If needs_incarnation(), an expression that tells a job from its successors: its creation time, the
     // only column that neither rowq nor a handler has a reason to change. Otherwise empty.
-    [[nodiscard]] std::string stamp() const;
-    // The condition that the row has the stamp Parameter::stamp. Empty without a stamp().
-    [[nodiscard]] Sql has_stamp() const;
+    [[nodiscard]] std::string incarnation() const;
+    // The condition that the row has the incarnation Parameter::incarnation. Empty without an incarnation().
+    [[nodiscard]] Sql has_incarnation() const;
 
     // What an update of the columns with these roles does to the row's unique keys.
     [[nodiscard]] RowChange update_of(std::initializer_list<Role> written) const;

@@ -59,7 +59,7 @@ function groupTable(groups, filter, info) {
     ]);
 }
 
-export function render({ groups, more, queues }, { query, info }) {
+export function render({ error_groups: groups, more, queues }, { query, info }) {
     const filter = filterOf(query);
     const withFilter = (change) => url('errors', { ...filter, ...change });
     return [

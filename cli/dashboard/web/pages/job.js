@@ -65,9 +65,9 @@ const detailsCard = (job, info) =>
         ['Table', info.table],
     ]));
 
-function rowCard({ columns = {}, wait_mark_column: parked }) {
+function rowCard({ columns = {}, wait_mark_column: waitMark }) {
     const cell = (name, value) => {
-        if (name === parked) return h('span.muted', 'none until its wait has ended');
+        if (name === waitMark) return h('span.muted', 'none until its wait has ended');
         if (value === null) return h('span.muted', 'NULL');
         const text = String(value);
         if (text.length <= 80) return h('span.mono', text);

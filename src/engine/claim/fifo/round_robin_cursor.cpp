@@ -7,22 +7,22 @@
 
 namespace rowq::detail::claim {
 
-RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, const Scope& scope, RunCalls run)
+RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, const Filter& filter, RunCalls run)
     : cursor_(cursor),
-      scope_(scope),
+      filter_(filter),
       run_(std::move(run)),
       after_(cursor.position()),
       wrapped_(!after_) {}
 
 // A scan for several groups often reaches the end of its page, so it asks for the next page at once.
 std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
-    const auto* paged = std::get_if<sql::PagedGroupScan>(&cursor_.scan_);
+    const auto* paged = std::get_if<sql::PagedFifoGroupScan>(&cursor_.scan_);
     std::vector<std::string> groups;
     while (groups.empty() && !complete_) {
         scanned_after_ = after_;
-        ClaimCalls calls{cursor_.scan_call(scope_, after_, n)};
+        ClaimCalls calls{cursor_.scan_call(filter_, after_, n)};
         if (paged != nullptr)
-            calls.push_back(query::bind(paged->last_of_page, cursor_.inputs(scope_, after_, n)));
+            calls.push_back(query::bind(paged->last_of_page, cursor_.inputs(filter_, after_, n)));
         auto results = run_({calls.data(), n > 1 ? calls.size() : 1});
         for (const Value& value : results.front().values) {
             after_ = as_text(value).value_or("");
@@ -38,15 +38,16 @@ std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
     return groups;
 }
 
-db::Call RoundRobinCursor::scan_call(const Scope& scope, const Group& after, std::size_t n) const {
-    if (const auto* paged = std::get_if<sql::PagedGroupScan>(&scan_))
-        return query::bind(paged->page, inputs(scope, after, n));
-    const auto& scan = std::get<sql::RecursiveGroupScan>(scan_);
-    return query::bind(after ? scan.after_group : scan.from_first, inputs(scope, after, n));
+db::Call RoundRobinCursor::scan_call(
+    const Filter& filter, const Group& after, std::size_t n) const {
+    if (const auto* paged = std::get_if<sql::PagedFifoGroupScan>(&scan_))
+        return query::bind(paged->page, inputs(filter, after, n));
+    const auto& scan = std::get<sql::RecursiveFifoGroupScan>(scan_);
+    return query::bind(after ? scan.after_job_group : scan.from_first, inputs(filter, after, n));
 }
 
-Inputs RoundRobinCursor::inputs(const Scope& scope, const Group& after, std::size_t n) const {
-    auto inputs = queue_.inputs(scope);
+Inputs RoundRobinCursor::inputs(const Filter& filter, const Group& after, std::size_t n) const {
+    auto inputs = queue_.inputs(filter);
     inputs.limit = static_cast<std::int64_t>(n);
     inputs.queue = after ? Value{*after} : Value{Null{}};
     return inputs;

@@ -19,13 +19,15 @@ namespace rowq::detail::claim {
 // cannot starve the others. Thread safe.
 class RoundRobinCursor {
 public:
-    RoundRobinCursor(const Queue& queue, const sql::GroupScan& scan) noexcept
+    RoundRobinCursor(const Queue& queue, const sql::FifoGroupScan& scan) noexcept
         : queue_(queue), scan_(scan) {}
 
     // One claim's iteration over all groups, which wraps around once.
     class Pass {
     public:
-        Pass(RoundRobinCursor& cursor, const Scope& scope, RunCalls run); // `scope` must outlive it
+        Pass(
+            RoundRobinCursor& cursor, const Filter& filter,
+            RunCalls run); // `filter` must outlive it
 
         // Returns up to `n` groups with a claimable head, or none when the iteration is complete.
         // Except on SQLite, the groups are locked for the transaction in which `run` runs.
@@ -44,7 +46,7 @@ public:
 
     private:
         RoundRobinCursor& cursor_;
-        const Scope& scope_;
+        const Filter& filter_;
         RunCalls run_;
         std::optional<std::string> scanned_after_;
         std::optional<std::string> after_;
@@ -54,8 +56,8 @@ public:
     };
 
     // Returns the first statement that a new Pass would execute.
-    [[nodiscard]] db::Call first_scan_call(const Scope& scope, std::size_t n) {
-        return scan_call(scope, position(), n);
+    [[nodiscard]] db::Call first_scan_call(const Filter& filter, std::size_t n) {
+        return scan_call(filter, position(), n);
     }
 
     using Group = std::optional<std::string>; // start after this group; empty: at the first
@@ -65,11 +67,11 @@ public:
     [[nodiscard]] Group position();
 
 private:
-    [[nodiscard]] db::Call scan_call(const Scope& scope, const Group& after, std::size_t n) const;
-    [[nodiscard]] Inputs inputs(const Scope& scope, const Group& after, std::size_t n) const;
+    [[nodiscard]] db::Call scan_call(const Filter& filter, const Group& after, std::size_t n) const;
+    [[nodiscard]] Inputs inputs(const Filter& filter, const Group& after, std::size_t n) const;
 
     const Queue& queue_;
-    const sql::GroupScan& scan_;
+    const sql::FifoGroupScan& scan_;
     std::mutex mutex_;
     Group position_;
 };

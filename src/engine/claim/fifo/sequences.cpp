@@ -35,14 +35,14 @@ std::vector<ClaimedRow> read_sequence(const Queue& queue, db::Result result) {
 }
 
 OrderedBatch lock_ordered_batch(
-    const Queue& queue, std::optional<RoundRobinCursor>& groups, const Scope& scope, std::size_t n,
-    const RunCalls& run) {
+    const Queue& queue, std::optional<RoundRobinCursor>& groups, const Filter& filter,
+    std::size_t n, const RunCalls& run) {
     // Each group takes an entry in the server's lock table, with row locks until the batch ends.
     constexpr std::size_t max_groups = 100;
     const auto& plan = queue.plan.sequences.value();
     OrderedBatch batch;
     const auto take_from = [&](const std::vector<std::string>& names) {
-        auto inputs = queue.inputs(scope);
+        auto inputs = queue.inputs(filter);
         std::vector<db::Call> calls;
         for (std::size_t i = 0; i < names.size(); ++i) {
             inputs.queue = names[i];
@@ -62,7 +62,7 @@ OrderedBatch lock_ordered_batch(
         batch.full = !batch.rows.empty();
         return batch;
     }
-    RoundRobinCursor::Pass pass(*groups, scope, run);
+    RoundRobinCursor::Pass pass(*groups, filter, run);
     while (batch.rows.size() < n && batch.lengths.size() < max_groups) {
         const auto names =
             pass.next(std::min(n - batch.rows.size(), max_groups - batch.lengths.size()));

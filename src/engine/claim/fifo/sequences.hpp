@@ -23,8 +23,8 @@ struct OrderedBatch {
 // Locks up to `n` jobs and their groups in the transaction of `run`. The free groups get equal
 // shares. `groups` is empty if the subscription reads one group.
 [[nodiscard]] OrderedBatch lock_ordered_batch(
-    const Queue& queue, std::optional<RoundRobinCursor>& groups, const Scope& scope, std::size_t n,
-    const RunCalls& run);
+    const Queue& queue, std::optional<RoundRobinCursor>& groups, const Filter& filter,
+    std::size_t n, const RunCalls& run);
 
 // Whether the settlement needs the acks of the earlier jobs of its sequence. A batch with writes
 // commits all its acks together, or none.

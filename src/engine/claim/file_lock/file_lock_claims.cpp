@@ -68,7 +68,7 @@ private:
         ClaimResult& claimed);
     [[nodiscard]] ClaimResult claim_jobs(const ClaimRequest& request);
     [[nodiscard]] std::size_t extend(
-        FileLockClaim& head, const Scope& scope, std::size_t n, ClaimResult& claimed);
+        FileLockClaim& head, const Filter& filter, std::size_t n, ClaimResult& claimed);
     void claim_heads(const ClaimRequest& request, ClaimResult& claimed);
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
     [[nodiscard]] std::uint64_t row_number_of(const ClaimedRow& candidate) const;
@@ -83,11 +83,11 @@ private:
     [[nodiscard]] TrackedLock try_lock(const ClaimedRow& candidate, bool& blocked);
     void collect_due(
         LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const;
-    void claim_locked(const Scope& scope, std::span<LockedCandidate> held);
-    void claim_together(const Scope& scope, std::span<LockedCandidate> held);
-    void recheck(const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const;
+    void claim_locked(const Filter& filter, std::span<LockedCandidate> held);
+    void claim_together(const Filter& filter, std::span<LockedCandidate> held);
+    void recheck(const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const;
     void count_attempts(
-        const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const;
+        const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const;
     [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const RunCall& run) const;
 
     const sql::FileLockPlan& plan_ = std::get<sql::FileLockPlan>(queue_.plan.claim);
@@ -107,15 +107,15 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
         const auto share = (request.limit - claimed.rows.size()) / (heads.size() - i);
         auto& head = static_cast<FileLockClaim&>(*heads[i]);
         claimed.rows.push_back(std::move(heads[i]));
-        batch.lengths.push_back(share > 1 ? extend(head, request.scope, share, claimed) : 1);
+        batch.lengths.push_back(share > 1 ? extend(head, request.filter, share, claimed) : 1);
     }
     return batch.linked(std::move(claimed));
 }
 
 // Appends the jobs that follow `head`, and returns the length of their sequence, at most `n`.
 std::size_t FileLockClaims::extend(
-    FileLockClaim& head, const Scope& scope, std::size_t n, ClaimResult& claimed) {
-    auto inputs = queue_.inputs(scope);
+    FileLockClaim& head, const Filter& filter, std::size_t n, ClaimResult& claimed) {
+    auto inputs = queue_.inputs(filter);
     inputs.queue = queue_.group_of(head.content);
     inputs.limit = static_cast<std::int64_t>(n);
     const auto call = query::bind(queue_.plan.sequences->first_jobs, inputs);
@@ -141,7 +141,7 @@ std::size_t FileLockClaims::extend(
 
 ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
     const auto& stop = request.stop;
-    if (group_cursor_) {
+    if (fifo_group_cursor_) {
         ClaimResult claimed;
         claim_heads(request, claimed);
         return claimed;
@@ -151,7 +151,7 @@ ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
     Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
         ClaimResult claimed;
-        Scan scan(cursor_, request.scope);
+        Scan scan(cursor_, request.filter);
         try {
             claim_from(scan, request.limit, stop, unclaimable, claimed);
         } catch (const Error&) {
@@ -167,8 +167,8 @@ ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
 void FileLockClaims::claim_from(
     Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     ClaimResult& claimed) {
-    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.scope().key);
-    Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.scope());
+    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.filter().key);
+    Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.filter());
     const auto freed = in_flight_.freed();
     std::size_t skipped = 0;
     for (auto size = std::clamp(static_cast<std::int64_t>(n), smallest_page, largest_page);
@@ -179,7 +179,7 @@ void FileLockClaims::claim_from(
             const auto reached = SharedClaimCursor::Time::clock::now();
             LockedCandidates held;
             auto last = lock_page(page, row, {n, skipped, unclaimable}, claimed, held);
-            claim_locked(scan.scope(), held);
+            claim_locked(scan.filter(), held);
             for (const auto& candidate : held) {
                 if (candidate.unclaimable) unclaimable.insert(candidate.row.content.id);
             }
@@ -196,14 +196,14 @@ void FileLockClaims::claim_from(
 // For subscriptions to all FIFO groups: locks each group with a due head, then rechecks the head.
 // The table does not show which jobs are in flight, so busy groups are detected by their locks.
 void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claimed) {
-    const auto& [n, stop, threshold, scope] = request;
+    const auto& [n, stop, threshold, filter] = request;
     RoundRobinCursor::Pass pass(
-        *group_cursor_, scope, [&](auto calls) { return queue_.database.read(calls); });
+        *fifo_group_cursor_, filter, [&](auto calls) { return queue_.database.read(calls); });
     while (claimed.rows.size() < n && !stop.stop_requested()) {
         const auto groups = pass.next(n - claimed.rows.size());
         if (groups.empty()) return;
         LockedCandidates held;
-        auto inputs = queue_.inputs(scope);
+        auto inputs = queue_.inputs(filter);
         for (const auto& group : groups) {
             inputs.queue = group;
             auto found = read_(query::bind(plan_.candidates.from_head, inputs));
@@ -212,7 +212,7 @@ void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claim
             auto lock = try_lock(candidate, claimed.blocked);
             if (lock.file) held.push_back({std::move(candidate), std::move(lock)});
         }
-        claim_locked(scope, held);
+        claim_locked(filter, held);
         collect_due(held, claimed.rows);
         pass.save_position();
     }
@@ -302,9 +302,9 @@ TrackedLock FileLockClaims::try_lock(const ClaimedRow& candidate, bool& blocked)
 }
 
 // If the database rejects the update, bisects the rows to find and skip those at fault.
-void FileLockClaims::claim_locked(const Scope& scope, std::span<LockedCandidate> held) {
+void FileLockClaims::claim_locked(const Filter& filter, std::span<LockedCandidate> held) {
     try {
-        return claim_together(scope, held);
+        return claim_together(filter, held);
     } catch (const Error& error) {
         if (!plan_.count_attempts || !is_rejected_update(queue_, error)) throw;
         if (held.size() == 1) {
@@ -314,18 +314,18 @@ void FileLockClaims::claim_locked(const Scope& scope, std::span<LockedCandidate>
             return;
         }
     }
-    claim_locked(scope, held.first(held.size() / 2));
-    claim_locked(scope, held.subspan(held.size() / 2));
+    claim_locked(filter, held.first(held.size() / 2));
+    claim_locked(filter, held.subspan(held.size() / 2));
 }
 
-void FileLockClaims::claim_together(const Scope& scope, std::span<LockedCandidate> held) {
+void FileLockClaims::claim_together(const Filter& filter, std::span<LockedCandidate> held) {
     if (held.empty()) return;
-    if (!plan_.count_attempts) return recheck(scope, held, read_);
+    if (!plan_.count_attempts) return recheck(filter, held, read_);
     db::retry_on_conflict(queue_.database, [&] {
         return queue_.database.transact([&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
-            recheck(scope, held, run);
-            count_attempts(scope, held, run);
+            recheck(filter, held, run);
+            count_attempts(filter, held, run);
             return transaction.finish({});
         });
     });
@@ -333,14 +333,14 @@ void FileLockClaims::claim_together(const Scope& scope, std::span<LockedCandidat
 
 // Reads the locked candidates again and marks those that are still due.
 void FileLockClaims::recheck(
-    const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const {
+    const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (auto& candidate : held) {
         candidate.due = candidate.unclaimable = false;
         ids.push_back(candidate.row.content.id);
     }
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     inputs.ids = queue_.dialect.list_of(ids);
     const auto& statement = plan_.recheck;
     auto found = run(query::bind(statement, inputs));
@@ -362,14 +362,14 @@ void FileLockClaims::recheck(
 }
 
 void FileLockClaims::count_attempts(
-    const Scope& scope, std::span<LockedCandidate> held, const RunCall& run) const {
+    const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (const auto& candidate : held) {
         if (candidate.due) ids.push_back(candidate.row.content.id);
     }
     if (ids.empty()) return;
-    auto inputs = queue_.inputs(scope);
+    auto inputs = queue_.inputs(filter);
     inputs.ids = queue_.dialect.list_of(ids);
     const auto counted = run(query::bind(plan_.count_attempts.value(), inputs));
     if (counted.affected == static_cast<std::int64_t>(ids.size())) return;

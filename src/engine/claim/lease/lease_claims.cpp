@@ -62,7 +62,7 @@ public:
     ClaimResult claim_keys(const ClaimRequest& request, std::span<KeyShare> shares) override;
     std::size_t max_prefetch() const noexcept override { return SIZE_MAX; }
     void release(ClaimedJob& held, bool unstarted) override;
-    void recover_expired_jobs(const Scope& scope) override;
+    void recover_expired_jobs(const Filter& filter) override;
 
 private:
     using Plan = sql::LeasePlan;
@@ -71,7 +71,7 @@ private:
     // One transaction of a claim, and the rows that it has leased so far.
     struct ClaimTransaction {
         db::Transaction& transaction;
-        const Scope& scope;
+        const Filter& filter;
         Inputs inputs;
         Rows& rows;
         RunCall run = query::run_in(transaction);
@@ -81,16 +81,16 @@ private:
     using ShareOf = std::map<Id, std::size_t>; // the index of each job's share
 
     // Leaves out the subscription's own leases and the blocked groups.
-    [[nodiscard]] Scope narrowed(Scope scope) {
-        scope.oldest_lease = leases_->oldest_expiry(scope.shard);
-        if (group_cursor_)
+    [[nodiscard]] Filter narrowed(Filter filter) {
+        filter.oldest_lease = leases_->oldest_expiry(filter.shard);
+        if (fifo_group_cursor_)
             std::ranges::copy_if(
-                blocked_groups_.ids(), std::back_inserter(scope.excluded_groups),
+                blocked_fifo_groups_.ids(), std::back_inserter(filter.excluded_fifo_groups),
                 [](const Id& name) { return is_text_id(std::get<std::string>(name)); });
-        return scope;
+        return filter;
     }
     template <class Step>
-    [[nodiscard]] Rows lease(const Scope& scope, int suspect_threshold, const Step& step);
+    [[nodiscard]] Rows lease(const Filter& filter, int suspect_threshold, const Step& step);
     void lease_shares(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, std::span<KeyShare> shares,
         ShareOf& share_of) const;
@@ -124,7 +124,7 @@ private:
 
     const sql::LeasePlan& plan_ = std::get<sql::LeasePlan>(queue_.plan.claim);
     std::mutex claim_mutex_; // serializes claims, which would otherwise contend for the same rows
-    SkippedRows blocked_groups_{
+    SkippedRows blocked_fifo_groups_{
         queue_, {}};               // by name: the database rejects the lease of their head
     std::size_t empty_claims_ = 0; // in a row; guarded by claim_mutex_
     std::atomic<Timestamp> last_recovery_{};
@@ -137,24 +137,25 @@ std::string LeaseClaims::id_list(const Rows& rows) const {
     return queue_.dialect.list_of(ids);
 }
 
-// Runs one transaction, in which `step` leases rows by the method of the scope's plan.
+// Runs one transaction, in which `step` leases rows by the method of the filter's plan.
 template <class Step>
-LeaseClaims::Rows LeaseClaims::lease(const Scope& scope, int suspect_threshold, const Step& step) {
+LeaseClaims::Rows LeaseClaims::lease(
+    const Filter& filter, int suspect_threshold, const Step& step) {
     Rows rows;
     const auto work = [&](db::Transaction& transaction) {
         rows.clear(); // discard the results of a rolled-back try
         // The clock is read only now, so that waiting for the connection does not shorten the
         // lease.
-        ClaimTransaction tx{transaction, scope, queue_.inputs(scope), rows};
+        ClaimTransaction tx{transaction, filter, queue_.inputs(filter), rows};
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         tx.inputs.suspect_threshold = suspect_threshold;
         skipped_.exclude_from(tx.inputs);
         std::visit(
             [&](const auto& method) { step(method, tx); },
-            queue_.claim_plan<Plan>(scope.key).method);
+            queue_.claim_plan<Plan>(filter.key).method);
         return db::Results();
     };
-    queue_.transact(scope.shard, claim_limits, work);
+    queue_.transact(filter.shard, claim_limits, work);
     mark_uncounted_attempts(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
@@ -177,8 +178,8 @@ void LeaseClaims::lease_due(
     std::size_t n) const {
     for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
     if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
-    const auto& scan = queue_.claim_plan<Plan>(tx.scope.key).candidates.value();
-    Candidates due(queue_, scan, tx.run, cursor, tx.scope);
+    const auto& scan = queue_.claim_plan<Plan>(tx.filter.key).candidates.value();
+    Candidates due(queue_, scan, tx.run, cursor, tx.filter);
     due.exclude(skipped_);
     while (tx.rows.size() < n) {
         auto found = due.take(n - tx.rows.size());
@@ -255,10 +256,10 @@ void LeaseClaims::lease_shares(
     auto firsts = lock_first_jobs(tx, shares);
     std::vector<db::Call> calls;
     std::vector<std::size_t> called;
-    Scope scope = tx.scope;
-    scope.excluded_jobs = tx.inputs.excluded;
+    Filter filter = tx.filter;
+    filter.excluded_jobs = tx.inputs.excluded;
     for (std::size_t i = 0; i < shares.size(); ++i) {
-        scope.key = tx.inputs.key = shares[i].key;
+        filter.key = tx.inputs.key = shares[i].key;
         tx.inputs.limit = static_cast<std::int64_t>(shares[i].limit);
         if (const auto first = firsts.find(i); first != firsts.end()) {
             if (first->second.has_id) candidates[i].push_back(std::move(first->second));
@@ -267,7 +268,7 @@ void LeaseClaims::lease_shares(
             called.push_back(i);
         } else {
             candidates[i] =
-                Candidates(queue_, scan_for(i), tx.run, {}, scope).take(shares[i].limit);
+                Candidates(queue_, scan_for(i), tx.run, {}, filter).take(shares[i].limit);
         }
     }
     auto pages = calls.empty() ? db::Results() : tx.transaction.run(calls);
@@ -288,8 +289,8 @@ void LeaseClaims::lease_shares(
 // Skips any that turn out to be unavailable.
 void LeaseClaims::lease_heads(
     const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, [&](auto group_scan) {
-        ClaimCalls calls{group_scan.front()};
+    RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, [&](auto fifo_group_scan) {
+        ClaimCalls calls{fifo_group_scan.front()};
         append_claim(calls, method.claim, tx.inputs);
         auto results = tx.transaction.run(calls);
         append_leased(tx.rows, method.claim, results, tx.inputs.now);
@@ -301,7 +302,7 @@ void LeaseClaims::lease_heads(
 
 void LeaseClaims::lease_heads(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*group_cursor_, tx.scope, tx.run_all);
+    RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, tx.run_all);
     while (tx.rows.size() < n) {
         const auto groups = pass.next(n - tx.rows.size());
         if (groups.empty()) break;
@@ -391,12 +392,12 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
 
 // Claims read only pending jobs, which are one ordered range of a status index. A running job whose
 // lease has expired must therefore be made pending before it can be claimed.
-void LeaseClaims::recover_expired_jobs(const Scope& scope) {
+void LeaseClaims::recover_expired_jobs(const Filter& filter) {
     constexpr std::chrono::milliseconds recovery_interval{500};
     if (!plan_.requeue_expired ||
         std::chrono::abs(queue_.clock.now() - last_recovery_.load()) < recovery_interval)
         return;
-    const auto call = query::bind(*plan_.requeue_expired, queue_.inputs(narrowed(scope)));
+    const auto call = query::bind(*plan_.requeue_expired, queue_.inputs(narrowed(filter)));
     const auto requeue = [&] { return query::run_in(queue_.database, claim_limits)(call); };
     try {
         if (queue_.gate->run([&] { return db::retry_on_conflict(queue_.database, requeue); })
@@ -416,14 +417,14 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
     if (shares.size() == 1 || claims_keys_singly_.exchange(false))
         return Claims::claim_keys(request, shares);
     std::unique_lock lock(claim_mutex_);
-    Scope scope = narrowed(request.scope);
-    scope.key = shares.front().key;
+    Filter filter = narrowed(request.filter);
+    filter.key = shares.front().key;
     ShareOf share_of;
     Rows rows;
     bool rejected = false;
     try {
         rows = queue_.gate->run([&] {
-            return lease(scope, request.suspect_threshold, [&](const auto& method, auto& tx) {
+            return lease(filter, request.suspect_threshold, [&](const auto& method, auto& tx) {
                 share_of.clear();
                 lease_shares(method, tx, shares, share_of);
             });
@@ -444,15 +445,16 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
 // Returns nothing if the database rejects or ignores the lease of a job. The caller then claims only
 // heads, which finds the job at fault.
 std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& request) {
-    const Scope scope = narrowed(request.scope);
-    const auto position = group_cursor_ ? group_cursor_->position() : std::nullopt;
+    const Filter filter = narrowed(request.filter);
+    const auto position = fifo_group_cursor_ ? fifo_group_cursor_->position() : std::nullopt;
     OrderedBatch batch;
     const auto work = [&](db::Transaction& transaction) {
-        batch = lock_ordered_batch(queue_, group_cursor_, scope, request.limit, [&](auto calls) {
-            return transaction.run(calls);
-        });
+        batch =
+            lock_ordered_batch(queue_, fifo_group_cursor_, filter, request.limit, [&](auto calls) {
+                return transaction.run(calls);
+            });
         if (batch.rows.empty()) return transaction.finish({});
-        auto inputs = queue_.inputs(scope);
+        auto inputs = queue_.inputs(filter);
         inputs.expiry = queue_.lease_expiry(inputs.now);
         inputs.ids = id_list(batch.rows);
         for (auto& row : batch.rows) row.token = inputs.expiry;
@@ -461,14 +463,15 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
     };
     try {
         const auto leased =
-            queue_.gate->run([&] { return queue_.transact(scope.shard, claim_limits, work); });
+            queue_.gate->run([&] { return queue_.transact(filter.shard, claim_limits, work); });
         if (batch.rows.empty() || leased.front().affected == std::ssize(batch.rows))
             return batch.linked(to_jobs(std::move(batch.rows), false));
         release_unread(batch.rows);
     } catch (const Error& error) {
         if (!is_rejected_update(queue_, error)) throw;
     }
-    if (group_cursor_) group_cursor_->move_to(position); // so that no group loses its turn
+    if (fifo_group_cursor_)
+        fifo_group_cursor_->move_to(position); // so that no group loses its turn
     return std::nullopt;
 }
 
@@ -478,24 +481,24 @@ ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
     std::set<std::string> rejected;
     for (std::size_t n = request.limit; !request.stop.stop_requested();
          n = std::max<std::size_t>(n / 2, 1)) {
-        const Scope scope = narrowed(request.scope);
-        const auto position = group_cursor_->position();
+        const Filter filter = narrowed(request.filter);
+        const auto position = fifo_group_cursor_->position();
         const auto step = [&](const auto& method, auto& tx) { lease_heads(method, tx, n); };
         try {
-            auto rows = queue_.gate->run([&] { return lease(scope, 0, step); });
+            auto rows = queue_.gate->run([&] { return lease(filter, 0, step); });
             const bool full = rows.size() >= n;
             return to_jobs(std::move(rows), full);
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error)) throw;
-            group_cursor_->move_to(position); // so that no group loses its turn
+            fifo_group_cursor_->move_to(position); // so that no group loses its turn
             if (n > 1) continue;
-            RoundRobinCursor::Pass pass(*group_cursor_, scope, [&](auto calls) {
+            RoundRobinCursor::Pass pass(*fifo_group_cursor_, filter, [&](auto calls) {
                 return queue_.database.write(calls, claim_limits);
             });
             const auto groups = pass.next(1);
             if (groups.empty() || !rejected.insert(groups[0]).second) break;
             pass.save_position();
-            if (!blocked_groups_.add(groups[0], error) || !callbacks_.error) continue;
+            if (!blocked_fifo_groups_.add(groups[0], error) || !callbacks_.error) continue;
             const auto text = fmt::format(
                 "the first row of FIFO group \"{}\" cannot be claimed, so the group is blocked: {}",
                 groups[0], error.text());
@@ -508,18 +511,18 @@ ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
-    recover_expired_jobs(request.scope);
+    recover_expired_jobs(request.filter);
     std::size_t n = request.limit;
     if (queue_.plan.sequences) {
         if (auto batch = claim_ordered_batch(request)) return std::move(*batch);
-        if (!group_cursor_) n = 1;
+        if (!fifo_group_cursor_) n = 1;
     }
-    if (group_cursor_) return claim_heads(request);
+    if (fifo_group_cursor_) return claim_heads(request);
     for (;;) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
-        const Scope scope = narrowed(request.scope);
-        Scan scan(cursor_, scope);
+        const Filter filter = narrowed(request.filter);
+        Scan scan(cursor_, filter);
         auto rows =
             queue_.gate->run([&] { return lease_claimable(scan, request.suspect_threshold, n); });
         const bool full = rows.size() >= n;
@@ -538,7 +541,7 @@ LeaseClaims::Rows LeaseClaims::lease_claimable(
     const auto try_lease = [&]() -> Rows {
         try {
             rejection.reset();
-            return lease(scan.scope(), suspect_threshold, [&](const auto& method, auto& tx) {
+            return lease(scan.filter(), suspect_threshold, [&](const auto& method, auto& tx) {
                 lease_due(method, tx, scan.after(), n);
             });
         } catch (const Error& error) {
@@ -550,7 +553,7 @@ LeaseClaims::Rows LeaseClaims::lease_claimable(
     auto rows = try_lease();
     // The other methods notice an ignored update themselves, and go on to the next row.
     const auto* method =
-        std::get_if<Plan::UpdateReturning>(&queue_.claim_plan<Plan>(scan.scope().key).method);
+        std::get_if<Plan::UpdateReturning>(&queue_.claim_plan<Plan>(scan.filter().key).method);
     // Most empty claims have only lost a race, and the search costs a round trip.
     empty_claims_ = rows.empty() ? empty_claims_ + 1 : 0;
     const bool none_again = rows.empty() && (empty_claims_ % 4 == 0 || !skipped_.ids().empty());
@@ -576,9 +579,9 @@ LeaseClaims::Rows LeaseClaims::lease_claimable(
 }
 
 std::optional<Id> LeaseClaims::first_candidate(const Scan& scan) const {
-    const auto& plan = queue_.claim_plan<Plan>(scan.scope().key).candidates.value();
+    const auto& plan = queue_.claim_plan<Plan>(scan.filter().key).candidates.value();
     Candidates due(
-        queue_, plan, query::run_in(queue_.database, claim_limits), scan.after(), scan.scope());
+        queue_, plan, query::run_in(queue_.database, claim_limits), scan.after(), scan.filter());
     due.exclude(skipped_);
     const auto found = due.take(1);
     return found.empty() ? std::nullopt : std::optional(found.front().content.id);

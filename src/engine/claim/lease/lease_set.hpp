@@ -66,7 +66,7 @@ public:
         const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard = 0);
     void remove(LeaseTable::Number number) noexcept;
     [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
-    [[nodiscard]] Timestamp oldest_expiry(Shard shard); // see Scope::oldest_lease
+    [[nodiscard]] Timestamp oldest_expiry(Shard shard); // see Filter::oldest_lease
 
     // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
     [[nodiscard]] LeaseTable::Tokens begin_settling(LeaseTable::Number number);

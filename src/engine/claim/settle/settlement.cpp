@@ -50,7 +50,7 @@ SettlementCalls settlement_calls(
     Inputs inputs = queue.inputs();
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
-    inputs.stamp = content.stamp;
+    inputs.incarnation = content.incarnation;
     if (queue.table.has(Role::started_at))
         inputs.claimed_at = inputs.now - std::chrono::ceil<Timestamp::duration>(
                                              std::chrono::steady_clock::now() - content.claimed_at);
@@ -98,7 +98,7 @@ bool changed_nothing(const db::Results& results) noexcept {
 }
 
 std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
-    Inputs inputs{.id = job.id, .stamp = job.stamp};
+    Inputs inputs{.id = job.id, .incarnation = job.incarnation};
     inputs.shard = job.shard;
     return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
@@ -111,14 +111,16 @@ Error unchanged_error(
         const std::string text = std::string(event_name(kind)).append(" changed nothing: ");
         return queue.located(Error(code, text + std::string(why)), id);
     };
-    const bool stamped =
-        std::ranges::count(queue.plan.inspection.find_row.parameters, sql::Parameter::stamp) > 0;
+    const bool has_incarnation =
+        std::ranges::count(queue.plan.inspection.find_row.parameters, sql::Parameter::incarnation) >
+        0;
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
     if (found_rows.front().rows() == 0)
         return error(
-            lost, std::string("the row is gone; it was deleted or hidden after the claim, "
-                              "for example by another worker that finished the job") +
-                      (stamped ? ", or the row with this id now has another created_at" : ""));
+            lost,
+            std::string("the row is gone; it was deleted or hidden after the claim, "
+                        "for example by another worker that finished the job") +
+                (has_incarnation ? ", or the row with this id now has another created_at" : ""));
     const auto row = read_claimed(queue.plan.inspection.find_row, found_rows.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))

@@ -257,16 +257,16 @@ void Examination::require_table() const {
 }
 
 template <class T, class Load>
-T& Examination::cached(Cached<T>& slot, const Load& load) {
+T& Examination::cached(Cached<T>& entry, const Load& load) {
     require_table();
-    if (slot.error) std::rethrow_exception(slot.error);
+    if (entry.error) std::rethrow_exception(entry.error);
     try {
-        if (!slot.value) slot.value = std::make_unique<T>(load());
+        if (!entry.value) entry.value = std::make_unique<T>(load());
     } catch (const std::exception&) {
-        slot.error = std::current_exception();
+        entry.error = std::current_exception();
         throw;
     }
-    return *slot.value;
+    return *entry.value;
 }
 
 const Target& Examination::target() {

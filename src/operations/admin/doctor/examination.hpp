@@ -142,7 +142,7 @@ private:
         std::exception_ptr error;
     };
     template <class T, class Load>
-    T& cached(Cached<T>& slot, const Load& load);
+    T& cached(Cached<T>& entry, const Load& load);
 
     DoctorOptions options_;
     std::shared_ptr<db::Database> database_;

@@ -27,7 +27,7 @@ class WaitSurvey {
 public:
     explicit WaitSurvey(Examination& exam) : exam_(exam) {}
 
-    // The key is the finding's code and the scope that it is about.
+    // The key is the finding's code and the owner that it is about.
     using Findings = std::map<std::pair<std::string, std::string>, Finding>;
 
     Findings run() && {
@@ -41,12 +41,12 @@ public:
             return {};
         }
         for (const auto& job : listed.jobs) {
-            if (job.id) reach(sql::scope::of(sql::scope::job, rowq::to_string(*job.id)));
+            if (job.id) reach(sql::owner::of(sql::owner::job, rowq::to_string(*job.id)));
         }
         sample_control_tables();
         while (!unvisited_.empty() && has_time()) visit(std::exchange(unvisited_, {}));
         follow_queued_jobs();
-        for (const auto& group : open_groups_) check_open_group(group);
+        for (const auto& group : open_groups_) check_open_job_group(group);
         find_cycles();
         return std::move(findings_);
     }
@@ -75,8 +75,8 @@ private:
         return fmt::format("rowq {}{} {}", verb, table_option(exam_), shell_operand(operand));
     }
 
-    void add(const std::string& scope, const Finding& finding) {
-        findings_[{finding.code, scope}] = finding;
+    void add(const std::string& owner, const Finding& finding) {
+        findings_[{finding.code, owner}] = finding;
     }
 
     // A wait that never ends is at first among the newest, and in the end among the oldest.
@@ -85,18 +85,18 @@ private:
         for (const bool newest_first : {false, true}) {
             const auto waits = sql::WorkflowSql::read_waits(store.read(
                 sql::select_active_waits(store.statements(), newest_first, sample_size)));
-            for (const auto& wait : waits) reach(sql::scope::of(sql::scope::job, wait.job));
+            for (const auto& wait : waits) reach(sql::owner::of(sql::owner::job, wait.job));
             if (waits.size() < sample_size) break;
             note_incomplete();
         }
         const auto groups = sql::WorkflowSql::read_promises(
             store.read(sql::select_groups(store.statements(), "", true, sample_size)));
-        for (const auto& group : groups) reach(group.scope);
+        for (const auto& group : groups) reach(group.owner);
     }
 
-    void reach(const std::string& scope) {
+    void reach(const std::string& owner) {
         if (reached_.size() == max_nodes) return note_incomplete();
-        if (reached_.insert(scope).second) unvisited_.push_back(scope);
+        if (reached_.insert(owner).second) unvisited_.push_back(owner);
     }
 
     void link(const std::string& from, const char* relation, const std::string& to) {
@@ -105,47 +105,47 @@ private:
         reach(to);
     }
 
-    void visit(const workflow::Names& scopes) {
-        reader_.load(scopes);
+    void visit(const workflow::Names& owners) {
+        reader_.load(owners);
         workflow::Names waiting, groups, targets;
-        for (const auto& scope : scopes) {
-            if (scope.starts_with(sql::scope::group)) {
-                groups.push_back(scope);
+        for (const auto& owner : owners) {
+            if (owner.starts_with(sql::owner::job_group)) {
+                groups.push_back(owner);
                 continue;
             }
-            const Node& node = reader_.node(scope);
+            const Node& node = reader_.node(owner);
             if (!node.job || !is_queued(node.job->state)) continue;
-            if (node.promise && !node.promise->group.empty())
+            if (node.promise && !node.promise->job_group.empty())
                 link(
-                    sql::scope::of(sql::scope::group, node.promise->group), "has the member",
-                    scope);
+                    sql::owner::of(sql::owner::job_group, node.promise->job_group),
+                    "has the member", owner);
             if (node.job->state == JobState::waiting) {
                 waiting.push_back(node.shown.name);
                 queues_with_waits_.insert(node.job->queue);
             } else {
-                queued_.push_back(scope);
+                queued_.push_back(owner);
             }
         }
         auto waits = reader_.rows().waits_and_jobs(waiting).waits;
         for (const auto& [job, its] : waits) {
-            for (const auto& wait : its) targets.push_back(wait.scope);
+            for (const auto& wait : its) targets.push_back(wait.owner);
         }
         targets.resize(std::min(targets.size(), max_nodes));
         reader_.load(targets);
         for (const auto& job : waiting) {
             if (has_time()) visit_waiting_job(job, waits[job]);
         }
-        for (const auto& scope : groups) {
-            if (has_time() && reader_.node(scope).shown.state == "open")
-                open_groups_.push_back(scope);
+        for (const auto& owner : groups) {
+            if (has_time() && reader_.node(owner).shown.state == "open")
+                open_groups_.push_back(owner);
         }
     }
 
     void visit_waiting_job(const std::string& job, const std::vector<sql::Wait>& waits) {
-        const auto scope = sql::scope::of(sql::scope::job, job);
+        const auto owner = sql::owner::of(sql::owner::job, job);
         if (waits.empty())
             return add(
-                scope,
+                owner,
                 {"waiting_for_nothing",
                  Severity::warning,
                  "a job is marked as waiting, but no wait is stored, so nothing will wake it",
@@ -155,7 +155,7 @@ private:
         bool all_ended = true, has_won = false;
         Timestamp ended_at = began_at(waits.front());
         for (const auto& wait : waits) {
-            const Node& target = reader_.node(wait.scope);
+            const Node& target = reader_.node(wait.owner);
             if (reader_.describe(wait).ended) {
                 ended_at =
                     std::max(ended_at, target.ended ? target.changed_at : wait.until.value());
@@ -168,13 +168,13 @@ private:
                 target.shown.type == WorkflowNode::Type::signal)
                 continue;
             if (target.shown.type == WorkflowNode::Type::event) check_event_wait(wait);
-            if (!awaited_.contains(wait.scope)) {
+            if (!awaited_.contains(wait.owner)) {
                 for (const auto& member : target.pending_members) reach(member);
             }
-            link(scope, "waits for", wait.scope);
+            link(owner, "waits for", wait.owner);
         }
         if ((all_ended || has_won) && is_older(ended_at))
-            add(scope,
+            add(owner,
                 {"wake_overdue",
                  Severity::warning,
                  "a job's wait has ended, but no worker wakes it",
@@ -184,8 +184,8 @@ private:
 
     void check_event_wait(const sql::Wait& wait) {
         if (!is_older(began_at(wait), 60)) return;
-        const auto event = sql::scope::subject(wait.scope);
-        add(wait.scope,
+        const auto event = sql::owner::subject(wait.owner);
+        add(wait.owner,
             {"long_event_wait",
              Severity::info,
              "a job has long waited for an event, and has no timeout",
@@ -196,15 +196,15 @@ private:
     }
 
     // Its pusher may only be pausing, so this becomes a warning much later.
-    void check_open_group(const std::string& scope) {
-        const Node& node = reader_.node(scope);
-        if (node.shown.group.value().pending > 0 || !is_older(node.changed_at)) return;
-        add(scope,
+    void check_open_job_group(const std::string& owner) {
+        const Node& node = reader_.node(owner);
+        if (node.shown.job_group.value().pending > 0 || !is_older(node.changed_at)) return;
+        add(owner,
             {"group_left_open",
-             awaited_.contains(scope) && is_older(node.changed_at, 10) ? Severity::warning
+             awaited_.contains(owner) && is_older(node.changed_at, 10) ? Severity::warning
                                                                        : Severity::info,
              "all members of a job group have ended, but it cannot complete until it is closed",
-             {{"group", node.shown.name}, {"idle for", rounded_duration(now_ - node.changed_at)}},
+             {{"job group", node.shown.name}, {"idle for", rounded_duration(now_ - node.changed_at)}},
              command("group close", node.shown.name)});
     }
 
@@ -219,8 +219,8 @@ private:
 
     // A waiting job keeps its unique key and its place in a strict order.
     void follow_queued_jobs() {
-        for (const auto& scope : queued_) {
-            const JobInfo& job = reader_.node(scope).job.value();
+        for (const auto& owner : queued_) {
+            const JobInfo& job = reader_.node(owner).job.value();
             if (!queues_with_waits_.contains(job.queue) ||
                 (job.state != JobState::deferred && !is_strictly_ordered(job.queue)))
                 continue;
@@ -231,8 +231,8 @@ private:
                 if (!reason.blocking_job || (!deferred && reason.code != "behind_fifo_head"))
                     continue;
                 link(
-                    scope, deferred ? "needs the unique key of" : "is ordered behind",
-                    sql::scope::of(sql::scope::job, rowq::to_string(*reason.blocking_job)));
+                    owner, deferred ? "needs the unique key of" : "is ordered behind",
+                    sql::owner::of(sql::owner::job, rowq::to_string(*reason.blocking_job)));
             }
         }
     }
@@ -260,11 +260,11 @@ private:
 
     void report_cycle(workflow::Names cycle) {
         constexpr std::size_t max_bytes = 1'000;
-        const auto groups_last = [](const std::string& scope) {
-            return std::pair(!scope.starts_with(sql::scope::job), scope);
+        const auto groups_last = [](const std::string& owner) {
+            return std::pair(!owner.starts_with(sql::owner::job), owner);
         };
         std::rotate(cycle.begin(), std::ranges::min_element(cycle, {}, groups_last), cycle.end());
-        const auto job = sql::scope::subject(cycle.front());
+        const auto job = sql::owner::subject(cycle.front());
         auto text = "job " + job;
         for (std::size_t i = 0; i < cycle.size(); ++i) {
             const auto& next = cycle[(i + 1) % cycle.size()];

@@ -289,21 +289,21 @@ bool has_fair_worker(const LiveState& live, std::string_view queue) {
 }
 
 TableSpec with_order_of_workers(TableSpec table, const JobFacts& facts, std::string_view queue) {
-    if (groups_by_key(table.ordering()) && table.keyed())
+    if (orders_by_key(table.ordering()) && table.keyed())
         table.order_by_key(fifo_order_of(table.ordering()));
     if (table.fifo()) return table;
     const auto& live = facts.live;
     if (table.keyed() && has_fair_worker(live, queue)) {
         const bool is_null = std::holds_alternative<Null>(facts.columns.partition_key);
-        return table.with_key_scope(is_null ? KeyScope::null_key : KeyScope::one_key);
+        return table.with_key_access(is_null ? KeyAccess::null_key : KeyAccess::one_key);
     }
     for (const auto& worker : live.workers) {
         for (const auto& subscription : worker.subscriptions) {
             const Ordering order = subscription.order;
             if (!has_groups(order) || !subscription.serves(queue)) continue;
-            if (groups_by_key(order) && table.keyed())
+            if (orders_by_key(order) && table.keyed())
                 table.order_by_key(fifo_order_of(order));
-            else if (groups_by_queue(order) && table.has(Role::queue))
+            else if (orders_by_queue(order) && table.has(Role::queue))
                 table.set_ordering(order);
             return table;
         }
@@ -604,7 +604,7 @@ void FactGatherer::read_workflow(const JobTables& tables) {
     if (!reader.is_available()) return;
     const auto job = rowq::to_string(facts_.id);
     if (state == JobState::done) {
-        const auto& node = reader.node(sql::scope::of(sql::scope::job, job));
+        const auto& node = reader.node(sql::owner::of(sql::owner::job, job));
         if (node.promise && node.ended) facts_.result = reader.store().result_of(*node.promise);
         return;
     }

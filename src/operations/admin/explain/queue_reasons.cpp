@@ -112,7 +112,7 @@ void add_fifo_head(const Situation& at, Reasons& reasons) {
              state),
          std::move(fix),
          known_facts(
-             {{"group", group},
+             {{"FIFO group", group},
               {"order", std::string(to_string(order))},
               {"head_state", std::string(to_string(head.state))},
               {"head_error", head.last_error.value_or("")}}),

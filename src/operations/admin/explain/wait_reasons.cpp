@@ -20,7 +20,7 @@ Id id_like(const Id& example, const std::string& text) {
     return number && std::holds_alternative<std::int64_t>(example) ? Id(*number) : Id(text);
 }
 
-void add_group_wait(const Situation& at, Reasons& reasons, const GroupStatus& group) {
+void add_group_wait(const Situation& at, Reasons& reasons, const JobGroupStatus& group) {
     const auto name = shell_operand(group.name);
     reasons.push_back(
         {"waiting_for_group",
@@ -32,8 +32,8 @@ void add_group_wait(const Situation& at, Reasons& reasons, const GroupStatus& gr
              ? fmt::format("Wait, or see {}.", at.command("group show " + name))
              : fmt::format(
                    "Once it has all its members, run {}.", at.command("group close " + name)),
-         {{"group", group.name},
-          {"state", std::string(group_state(group))},
+         {{"job group", group.name},
+          {"state", std::string(job_group_state(group))},
           {"pending", std::to_string(group.pending)},
           {"done", std::to_string(group.done)},
           {"failed", std::to_string(group.failed)}}});
@@ -41,7 +41,7 @@ void add_group_wait(const Situation& at, Reasons& reasons, const GroupStatus& gr
 
 void add_wait(const Situation& at, Reasons& reasons, const JobWait& wait) {
     const WorkflowNode& target = wait.target;
-    if (target.group) return add_group_wait(at, reasons, *target.group);
+    if (target.job_group) return add_group_wait(at, reasons, *target.job_group);
     if (target.type == WorkflowNode::Type::job)
         return reasons.push_back(
             {"waiting_for_job",
@@ -135,7 +135,7 @@ void add_failed_parents(const Situation& at, Reasons& reasons) {
                 "The job is dead, because its parent, {} {}, {} {}.", to_string(parent.type),
                 parent.name, parent.state == "failed" ? "has" : "is", parent.state),
             "That parent cannot succeed any more: push both again.",
-            {{is_job ? "parent" : "group", parent.name}, {"state", parent.state}}};
+            {{is_job ? "parent" : "job group", parent.name}, {"state", parent.state}}};
         if (is_job) reason.blocking_job = id_like(at.facts.id, parent.name);
         if (is_job &&
             (parent.state == "dead" || parent.state == "cancelled" || parent.state == "expired"))

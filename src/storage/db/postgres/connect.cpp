@@ -139,7 +139,7 @@ PgHandle connect_postgres(
     if (password) {
         for (auto& options : attempts) options["password"] = *password;
     }
-    const Deadline end = deadline_after(timeout, shared.shutdown_timer);
+    const Deadline end = deadline_after(timeout, shared.shutdown);
     std::string failures;
     for (std::size_t i = 0; i < attempts.size(); ++i) {
         const auto left =
@@ -147,7 +147,7 @@ PgHandle connect_postgres(
         const auto per_host = left / static_cast<milliseconds::rep>(attempts.size() - i);
         const auto limit = shared.url.connect_timeout();
         const auto deadline =
-            deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown_timer);
+            deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown);
         PgHandle handle = start(attempts[i]);
         std::string failure = handshake(handle.get(), attempts[i], deadline, sockets);
         if (failure.empty()) failure = set_up(handle.get(), deadline, shared);

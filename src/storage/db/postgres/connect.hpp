@@ -27,7 +27,7 @@ struct PgShared {
     PgLockMonitor* lock_monitor = nullptr;
     std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
     ConnectHooks hooks = {};
-    ShutdownTimer shutdown_timer = {};
+    ShutdownDeadline shutdown = {};
     HostSelector* selector = nullptr; // set if url.seeks_primary()
     // Behind a transaction pooler, each transaction may get a different server session. Statements
     // are then sent unnamed, and each run is a transaction that applies its own settings.

@@ -188,7 +188,7 @@ Frame PostgresConnection::effective_frame(const Run& run, bool in_transaction) c
 
 Deadline PostgresConnection::deadline_of(const Frame& frame) const {
     return deadline_after(
-        std::min(frame.limits.response, shared_.statement_timeout), shared_.shutdown_timer);
+        std::min(frame.limits.response, shared_.statement_timeout), shared_.shutdown);
 }
 
 // Prepares the statements that the runs need, and returns the deadline for executing them.

@@ -51,7 +51,7 @@ public:
         return wrap_postgres_connection(handle, shared_.dialect.get(), parameter_types_);
     }
     void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
-        shared_.shutdown_timer.set(at);
+        shared_.shutdown.set(at);
         if (selector_) selector_->set_shutdown_deadline(at);
     }
 

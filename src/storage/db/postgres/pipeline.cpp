@@ -71,7 +71,7 @@ short PgPipeline::wait(short events, Deadline& deadline, const IsBlocked& is_blo
     Steady::duration interval = std::chrono::seconds(1);
     for (;; interval *= 2) {
         interval = std::min(interval, timeout / 3);
-        const Deadline check{Steady::now() + interval, deadline.shutdown_timer};
+        const Deadline check{Steady::now() + interval, deadline.shutdown};
         const short ready = wait_for(PQsocket(connection_), events, check);
         if (ready != 0 || Steady::now() < check.at) return ready; // ready, or shutting down
         if (check.at >= deadline.at) return 0;

@@ -22,26 +22,26 @@ Sql select_with_dead_status(const TableSql& t, std::string_view group, const Sql
            where({t.status_is(Status::dead), in_queue(t, group), passes_filter(t), condition});
 }
 
-// The `group` argument for conditions on a row of subscribed_groups().
-std::string_view subscribed_group(const TableSql& t) {
-    return t.table.all_groups() ? scanned_group : "";
+// The `group` argument for conditions on a row of subscribed_fifo_groups().
+std::string_view subscribed_fifo_group(const TableSql& t) {
+    return t.table.all_fifo_groups() ? scanned_fifo_group : "";
 }
 
 // A table with one row for each group that the subscription reads.
-Sql subscribed_groups(const TableSql& t) {
-    if (!t.table.all_groups()) return "(SELECT '' AS rowq_group) AS rowq_subscribed";
+Sql subscribed_fifo_groups(const TableSql& t) {
+    if (!t.table.all_fifo_groups()) return "(SELECT '' AS rowq_group) AS rowq_subscribed";
     if (t.dialect.index_features().loose_scan)
         return "(SELECT DISTINCT " + t.column(Role::queue) + " AS rowq_group FROM " +
                t.hinted(t.claim_index().index) +
                where({in_subscription(t), may_be_head(t, DueTime::any)}) + ") AS rowq_subscribed";
     return "(WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT " + first_group(t, " IS NOT NULL") +
            union_later_groups(t) + ") SELECT rowq_group FROM rowq_groups" +
-           where({is_not_dead_letter(t, scanned_group)}) + ") AS rowq_subscribed";
+           where({is_not_dead_letter(t, scanned_fifo_group)}) + ") AS rowq_subscribed";
 }
 
 // Whether the group's head is alive and meets `extra`. NULL if the group is empty.
 Sql head_is_alive(const TableSql& t, const Sql& extra = {}) {
-    const auto group = subscribed_group(t);
+    const auto group = subscribed_fifo_group(t);
     return "(SELECT " + conjunction({"true", is_pending(t), follows_no_dead_job(t, group), extra}) +
            " FROM " + t.name + " WHERE " + t.id + " = " + head_id(t, group) + " LIMIT 1)";
 }
@@ -190,19 +190,20 @@ Sql unblocked_groups(const TableSql& t) {
     if (!t.table.strict_order())
         unblocked =
             "COALESCE(" + unblocked + ", " +
-            first_of_group(t, subscribed_group(t), "true", conjunction({is_pending(t), can_run})) +
+            first_of_group(
+                t, subscribed_fifo_group(t), "true", conjunction({is_pending(t), can_run})) +
             ")";
-    return subscribed_groups(t) + " WHERE " + unblocked;
+    return subscribed_fifo_groups(t) + " WHERE " + unblocked;
 }
 
 std::optional<Statement> select_dead_heads(const TableSql& t) {
     if (!t.table.dead_head_blocks()) return std::nullopt;
-    const auto group = subscribed_group(t);
+    const auto group = subscribed_fifo_group(t);
     Sql dead = head_id(t, group);
     if (t.table.has(Status::dead))
         dead = "COALESCE((" + select_with_dead_status(t, group, {}) + " LIMIT 1), " + dead + ")";
     return t.statement(
-        "SELECT " + dead + ", rowq_group FROM " + subscribed_groups(t) + " WHERE NOT " +
+        "SELECT " + dead + ", rowq_group FROM " + subscribed_fifo_groups(t) + " WHERE NOT " +
             head_is_alive(t) + " LIMIT 100",
         {Output::id, Output::queue});
 }

@@ -8,7 +8,7 @@
 namespace rowq::detail::sql {
 
 // The alias of the group that a scan of all groups is examining.
-inline constexpr const char* scanned_group = "rowq_group";
+inline constexpr const char* scanned_fifo_group = "rowq_group";
 
 [[nodiscard]] Sql head_id(const TableSql& t, std::string_view group = {});
 [[nodiscard]] Sql has_due_head(const TableSql& t, std::string_view group);

@@ -100,10 +100,10 @@ std::optional<KeyPlans> key_plans(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter) {
     if (!table.keyed() || table.fifo() || table.has_custom_claim()) return std::nullopt;
-    const auto claim_plan = [&](KeyScope scope) {
-        return dialect.plan(table.with_key_scope(scope), catalog, dead_letter).claim;
+    const auto claim_plan = [&](KeyAccess access) {
+        return dialect.plan(table.with_key_access(access), catalog, dead_letter).claim;
     };
-    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
+    const TableSpec by_key = table.with_key_access(KeyAccess::each_key);
     const TableSql t = for_one_shard({dialect, by_key, catalog});
     const bool by_rows = !dialect.index_features().recursive_skip_scan;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
@@ -112,14 +112,14 @@ std::optional<KeyPlans> key_plans(
         select_front_keys(for_one_shard({dialect, table, catalog})),
         select_key_page(t, " IS NOT NULL"), select_key_page(t, " > " + Parameter::key)};
     if (t.nullable(Role::partition_key)) { // the key index may leave these jobs out
-        const TableSpec keyless = table.with_key_scope(KeyScope::null_key);
+        const TableSpec keyless = table.with_key_access(KeyAccess::null_key);
         search.null_is_due =
             t.statement("SELECT " + key_is_due(for_one_shard({dialect, keyless, catalog}), {}));
     }
     if (by_rows)
         search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));
     return KeyPlans{
-        claim_plan(KeyScope::one_key), claim_plan(KeyScope::null_key), std::move(search),
+        claim_plan(KeyAccess::one_key), claim_plan(KeyAccess::null_key), std::move(search),
         advice ? advice->text() : ""};
 }
 

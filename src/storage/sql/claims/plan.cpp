@@ -38,11 +38,13 @@ struct StatementList {
     void add(Name n, const CandidateScan& p) {
         add_all(n, p.from_head, p.after_cursor, p.next_priority);
     }
-    void add(Name n, const RecursiveGroupScan& p) { add_all(n, p.from_first, p.after_group); }
-    void add(Name n, const PagedGroupScan& p) { add_all(n, p.page, p.last_of_page); }
+    void add(Name n, const RecursiveFifoGroupScan& p) {
+        add_all(n, p.from_first, p.after_job_group);
+    }
+    void add(Name n, const PagedFifoGroupScan& p) { add_all(n, p.page, p.last_of_page); }
     void add(Name n, const SequencePlan& p) { add_all(n, p.setup, p.first_jobs, p.lease); }
     void add(Name n, const LeasePlan& p) {
-        add_all(n, p.candidates, p.method, p.groups, p.requeue_expired);
+        add_all(n, p.candidates, p.method, p.fifo_groups, p.requeue_expired);
     }
     void add(Name n, const LeasePlan::UpdateReturning& p) { add(n, p.claim); }
     void add(Name n, const LeasePlan::SelectUpdate& p) { add_all(n, p.setup, p.update); }
@@ -54,7 +56,7 @@ struct StatementList {
         add_all(n, p.lock_rows, p.update, p.read_tokens);
     }
     void add(Name n, const LeasePlan::Guard& p) { add_all(n, p.lock, p.unlock, p.limit_idle_time); }
-    void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method, p.groups); }
+    void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method, p.fifo_groups); }
     void add(Name n, const RowLockPlan::FindThenLock& p) { add(n, p.lock_by_id); }
     void add(Name n, const AdvisoryPlan& p) { add_all(n, p.claim, p.method, p.two_steps); }
     void add(Name n, const AdvisoryPlan::FilterFreeKeys& p) {
@@ -62,7 +64,7 @@ struct StatementList {
     }
     void add(Name n, const AdvisoryPlan::TwoSteps& p) { add_all(n, p.lock, p.count_attempt); }
     void add(Name n, const FileLockPlan& p) {
-        add_all(n, p.candidates, p.groups, p.recheck, p.count_attempts);
+        add_all(n, p.candidates, p.fifo_groups, p.recheck, p.count_attempts);
     }
     void add(Name n, const SettlementPlan::ByList& p) {
         add_all(n, p.ack, p.lock_rows, p.ack_or_fail, p.lock_or_fail);

@@ -36,15 +36,15 @@ struct CandidateScan {
 
 // A group scan serves subscriptions to all FIFO groups. It selects up to `limit` groups with a
 // claimable head, in name order. On a server it also locks them for the transaction.
-struct RecursiveGroupScan {
+struct RecursiveFifoGroupScan {
     Statement from_first;
-    Statement after_group; // starts after Parameter::queue
+    Statement after_job_group; // starts after Parameter::queue
 };
-struct PagedGroupScan {
+struct PagedFifoGroupScan {
     Statement page; // examines one page of groups after Parameter::queue; NULL: the first page
     Statement last_of_page; // selects the last group of that page, unless no page follows
 };
-using GroupScan = std::variant<RecursiveGroupScan, PagedGroupScan>;
+using FifoGroupScan = std::variant<RecursiveFifoGroupScan, PagedFifoGroupScan>;
 
 // Claims an ordered batch: from each of some FIFO groups, the head and the jobs that follow it.
 struct SequencePlan {
@@ -105,7 +105,7 @@ struct LeasePlan {
     // Selects due rows without leasing them. PostgreSQL runs it only to get past rows that cannot
     // be claimed, and omits it for FIFO groups, whose jobs must not be skipped.
     std::optional<CandidateScan> candidates;
-    std::optional<GroupScan> groups;
+    std::optional<FifoGroupScan> fifo_groups;
     std::variant<RenewReturning, LockThenRenew> renewal;
     // If claims write a running status: makes the running jobs with an expired lease pending.
     std::optional<Statement> requeue_expired = {};
@@ -119,13 +119,14 @@ struct RowLockPlan {
         Statement lock_by_id; // returns the same columns as `claim`, if the row is still due
     };
     // All FIFO groups on MySQL: one round trip finds a group, and another runs `claim` on it.
-    struct GroupThenHead {};
+    struct FifoGroupThenHead {};
     // All FIFO groups on PostgreSQL: `claim` is sent with the scan and reads the group it found.
-    struct GroupWithHead {};
+    struct FifoGroupWithHead {};
 
     ClaimQuery claim;
-    std::variant<LockDirectly, FindThenLock, GroupThenHead, GroupWithHead> method = LockDirectly{};
-    std::optional<GroupScan> groups = {};
+    std::variant<LockDirectly, FindThenLock, FifoGroupThenHead, FifoGroupWithHead> method =
+        LockDirectly{};
+    std::optional<FifoGroupScan> fifo_groups = {};
 };
 
 struct AdvisoryPlan {
@@ -158,7 +159,7 @@ struct AdvisoryPlan {
 // The row-lock and advisory strategies on SQLite.
 struct FileLockPlan {
     CandidateScan candidates;
-    std::optional<GroupScan> groups;
+    std::optional<FifoGroupScan> fifo_groups;
     Statement recheck; // returns the job data of the listed rows that are still due
     std::optional<Statement> count_attempts; // increments attempts; advisory strategy only
 };
@@ -202,7 +203,7 @@ struct SettlementPlan {
 };
 
 struct InspectionPlan {
-    Statement find_row; // selects a row by id and stamp, with its lease token if there is one
+    Statement find_row; // selects a row by id and incarnation, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
     // On a table with shards it always selects position 0.

@@ -39,7 +39,8 @@ InspectionPlan inspection_plan(
     }
     return {
         .find_row = t.select(
-            row_columns, t.name + where({t.in_shard, t.id + " = " + Parameter::id, t.has_stamp()})),
+            row_columns,
+            t.name + where({t.in_shard, t.id + " = " + Parameter::id, t.has_incarnation()})),
         .due_queues = t.statement(due_queues, {Output::seen}),
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
         .dead_heads = select_dead_heads(t),
@@ -48,7 +49,7 @@ InspectionPlan inspection_plan(
 
 // The order only leads the planner to the claim index. It would mislead planners that need hints.
 Statement select_due_ids(const TableSql& t) {
-    const auto scan = t.table.all_groups()
+    const auto scan = t.table.all_fifo_groups()
                           ? OrderedScan{in_subscription(t), " ORDER BY " + t.column(Role::queue)}
                           : ordered_scan(t);
     const Sql limit = " LIMIT " + Parameter::limit;

@@ -33,17 +33,17 @@ Sql queue_value(std::string_view group) {
     return group.empty() ? Sql(Parameter::queue) : Sql(group);
 }
 
-Sql in_key_scope(const TableSql& t) {
-    if (t.table.key_scope() == KeyScope::one_key) return has_key(t, Parameter::key);
-    if (t.table.key_scope() != KeyScope::null_key) return {};
+Sql has_accessed_key(const TableSql& t) {
+    if (t.table.key_access() == KeyAccess::one_key) return has_key(t, Parameter::key);
+    if (t.table.key_access() != KeyAccess::null_key) return {};
     return t.column(Role::partition_key) + " IS NULL";
 }
 
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
-    if (!t.has(Role::queue)) return conjunction({t.in_shard, in_key_scope(t)});
+    if (!t.has(Role::queue)) return conjunction({t.in_shard, has_accessed_key(t)});
     return conjunction(
         {t.in_shard, in_subscription_queue(t),
-         t.queue_name(t.table.column(Role::queue)) + comparison, in_key_scope(t)});
+         t.queue_name(t.table.column(Role::queue)) + comparison, has_accessed_key(t)});
 }
 
 // Returns the role that an ordered scan must match as a range, if any; see OrderedScan. It is the
@@ -105,7 +105,7 @@ Sql in_subscription_queue(const TableSql& t) {
 }
 
 Sql in_subscription(const TableSql& t) {
-    if (!t.table.all_groups()) return in_queue(t);
+    if (!t.table.all_fifo_groups()) return in_queue(t);
     const Sql alive = is_not_dead_letter(t, t.column(Role::queue));
     return alive.empty() ? queue_matches(t, " IS NOT NULL") : alive;
 }
@@ -215,7 +215,7 @@ Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
 Sql is_not_held(const TableSql& t) {
     return not_in_list(
         t.as_text(t.column(Role::queue)).append(t.dialect.exact_collation()),
-        t.dialect.not_listed(), Parameter::held_groups);
+        t.dialect.not_listed(), Parameter::held_fifo_groups);
 }
 
 Sql is_not_last_attempt(const TableSql& t) {

@@ -11,11 +11,11 @@ namespace rowq::detail::sql {
 enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 
 // Condition: the row is in the FIFO group `group` or, by default, in the queue Parameter::queue.
-// If the table's KeyScope names a partition key, the row also has that key.
+// If the table's KeyAccess names a partition key, the row also has that key.
 [[nodiscard]] Sql in_queue(const TableSql& t, std::string_view group = {});
 // Whether statements that read one partition key must sort by the key before the claim order.
 [[nodiscard]] bool sorts_by_key(const TableSql& t);
-// Condition: the row has the partition key `value`. For tables with a KeyScope.
+// Condition: the row has the partition key `value`. For tables with a KeyAccess.
 [[nodiscard]] Sql has_key(const TableSql& t, const Sql& value);
 // Condition: the row is in the subscription's queue. Empty unless ordered_by_key() is set.
 [[nodiscard]] Sql in_subscription_queue(const TableSql& t);
@@ -64,7 +64,7 @@ struct OrderedScan {
 // ran. Not applied with max_attempts 1, where every job would need the slower two-step claim.
 [[nodiscard]] Sql is_not_last_attempt(const TableSql& t);
 
-// The row's FIFO group, as that row spells it, is not in Parameter::held_groups.
+// The row's FIFO group, as that row spells it, is not in Parameter::held_fifo_groups.
 [[nodiscard]] Sql is_not_held(const TableSql& t);
 
 // The job has exactly one of these kinds, where "" stands for none. No condition for an empty list.

@@ -22,7 +22,7 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] SettlementPlan settlement_plan(const TableSql& t);
 
-// A WHERE clause that matches one row by id and by its lease token or stamp, if it has one.
+// A WHERE clause that matches one row by id and by its lease token or incarnation, if it has one.
 [[nodiscard]] Sql where_claimed_row(const TableSql& t);
 [[nodiscard]] Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments);
 // The SET list that leaves the number of its last attempt in a job that has no next one.

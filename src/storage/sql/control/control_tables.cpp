@@ -253,7 +253,7 @@ std::vector<std::string> ControlSql::write_registration(
     const auto key = text_or_null(settings.lock_key);
     // Order by queue has been stored under these names since version 0.9.0.
     const auto stored_name = [](Ordering one) {
-        return groups_by_queue(one) ? to_string(fifo_order_of(one)) : to_string(one);
+        return orders_by_queue(one) ? to_string(fifo_order_of(one)) : to_string(one);
     };
     const auto order = text_or_null(settings.order ? stored_name(*settings.order) : "");
     const auto update =

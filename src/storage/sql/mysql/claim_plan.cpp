@@ -15,7 +15,9 @@ namespace { namespace mysql {
 
 // The condition that the FIFO group's lock is held. A subscription to all groups needs none,
 // because its group scan has already locked the group.
-Sql holds_group(const TableSql& t) { return t.table.all_groups() ? "" : "@rowq_group_taken = 1"; }
+Sql holds_fifo_group(const TableSql& t) {
+    return t.table.all_fifo_groups() ? "" : "@rowq_group_taken = 1";
+}
 
 // The columns of the locking read: the job data and the sort key. Lease claims read the job data
 // later, because large rows can take seconds to read and the locks would block settlements.
@@ -98,7 +100,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
     if (t.table.fifo()) {
         search = rows_by_id(t) + " WHERE " + t.id + " = " + head_id(t) + " LIMIT 1";
         recheck = conjunction(
-            {recheck, holds_group(t), group_has_no(t, Leases::active_or_expired),
+            {recheck, holds_fifo_group(t), group_has_no(t, Leases::active_or_expired),
              follows_no_dead_job(t)});
     } else if (!t.table.excludes_keys()) {
         recheck = conjunction({in_queue(t), is_still_due(t)});
@@ -167,9 +169,10 @@ Statement update_expired(
 
 std::vector<Statement> claim_setup(const TableSql& t) {
     std::vector<Statement> setup;
-    if (t.table.fifo() && !t.table.all_groups()) setup.push_back(lock_group(t));
+    if (t.table.fifo() && !t.table.all_fifo_groups()) setup.push_back(lock_group(t));
     if (t.table.fifo() && t.uses(ClaimStrategy::lease))
-        setup.push_back(update_expired(t, clear_lease(t), {has_expired_lease(t), holds_group(t)}));
+        setup.push_back(
+            update_expired(t, clear_lease(t), {has_expired_lease(t), holds_fifo_group(t)}));
     return setup;
 }
 
@@ -190,19 +193,19 @@ Sql group_page(const TableSql& t) {
         rows = "* FROM (SELECT " + rows + " AND " + is_pending(t) + " AND " + group +
                " IS NOT NULL ORDER BY " + group + " LIMIT 200) AS rowq_page";
     const bool many = t.uses(ClaimStrategy::lease); // a row lock claim takes one group
-    return "(SELECT DISTINCT " + rows + " ORDER BY " + (by_rows ? scanned_group : group) +
+    return "(SELECT DISTINCT " + rows + " ORDER BY " + (by_rows ? scanned_fifo_group : group) +
            " LIMIT " + (many ? "100" : "20") + ") AS rowq_groups";
 }
 
 // Condition: the FIFO group being scanned has no lease of the given kind. For speed it reads only
 // the group's latest lease from the index, unless that lease could belong to a finished row.
-Sql scanned_group_has_no(const TableSql& t, Leases leases) {
+Sql scanned_fifo_group_has_no(const TableSql& t, Leases leases) {
     if (!t.uses(ClaimStrategy::lease) || !t.table.condition().empty() || t.table.writes_running() ||
         (!t.table.finish_markers().empty() && !t.lease_index().skips_finished))
-        return group_has_no(t, leases, scanned_group);
+        return group_has_no(t, leases, scanned_fifo_group);
     const std::string lease = t.column(Role::locked_until);
     const Sql latest = "(SELECT " + lease + " FROM " + t.hinted_if_skewed(t.lease_index()) +
-                       where({in_queue(t, scanned_group), is_pending(t)}) + " ORDER BY " +
+                       where({in_queue(t, scanned_fifo_group), is_pending(t)}) + " ORDER BY " +
                        t.column(Role::queue) + " DESC, " + lease + " DESC LIMIT 1)";
     if (leases == Leases::active_or_expired) return latest + " IS NULL";
     return "COALESCE(" + latest + " <= " + t.lease_time(Parameter::lease_cutoff) + ", true)";
@@ -212,7 +215,7 @@ Sql scanned_group_has_no(const TableSql& t, Leases leases) {
 // key. The empty branch of the union gives the keys the type and collation of their column. Each key
 // gets a result row: without an id if it has no due job, or if that job is locked.
 Statement lock_first_of_keys(const TableSql& one_key) {
-    const TableSpec table = one_key.table.with_key_scope(KeyScope::each_key);
+    const TableSpec table = one_key.table.with_key_access(KeyAccess::each_key);
     const TableSql t{one_key.dialect, table, one_key.catalog};
     const std::string key = t.column(Role::partition_key);
     const Sql due = conjunction({in_queue(t), is_claimable(t), is_unguarded(t)});
@@ -233,35 +236,35 @@ Statement lock_first_of_keys(const TableSql& one_key) {
 // Locks the first unfinished job of each listed FIFO group. Bind Parameter::queue to the same page
 // cursor as in the scan that found the groups.
 std::optional<Statement> lock_heads(const TableSql& t) {
-    if (t.table.key_scope() == KeyScope::one_key) return lock_first_of_keys(t);
-    if (!t.table.all_groups()) return std::nullopt;
+    if (t.table.key_access() == KeyAccess::one_key) return lock_first_of_keys(t);
+    if (!t.table.all_fifo_groups()) return std::nullopt;
     const Sql claimable = where(
-        {in_queue(t, scanned_group), is_claimable(t),
-         scanned_group_has_no(t, Leases::active_or_expired),
-         follows_no_dead_job(t, scanned_group)});
+        {in_queue(t, scanned_fifo_group), is_claimable(t),
+         scanned_fifo_group_has_no(t, Leases::active_or_expired),
+         follows_no_dead_job(t, scanned_fifo_group)});
     return t.select(
-        locked_columns(t), "(SELECT rowq_group, " + head_id(t, scanned_group) +
+        locked_columns(t), "(SELECT rowq_group, " + head_id(t, scanned_fifo_group) +
                                " AS rowq_head FROM " + group_page(t) + " WHERE rowq_group IN (" +
                                Parameter::ids + t.list_suffix(Role::queue) +
                                "...)) AS rowq_heads STRAIGHT_JOIN " + rows_by_id(t) + " ON " +
                                t.id + " = rowq_head" + claimable + skip_locked);
 }
 
-GroupScan group_scan(const TableSql& t) {
-    const ResultColumns group{{scanned_group, Output::queue}};
-    const Sql free =
-        conjunction({has_due_head(t, scanned_group), scanned_group_has_no(t, Leases::active)});
+FifoGroupScan fifo_group_scan(const TableSql& t) {
+    const ResultColumns group{{scanned_fifo_group, Output::queue}};
+    const Sql free = conjunction(
+        {has_due_head(t, scanned_fifo_group), scanned_fifo_group_has_no(t, Leases::active)});
     const Sql locked = "CASE WHEN " + free + " THEN " + try_group_lock(t.table) + " = 1 END";
     auto page = t.select(
-        group, group_page(t) + where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " +
-                   Parameter::limit);
+        group, group_page(t) + where({is_not_dead_letter(t, scanned_fifo_group), locked}) +
+                   " LIMIT " + Parameter::limit);
     page.takes_named_locks = true;
     const std::string name = t.column(Role::queue);
     const Sql last =
         "(SELECT " + name + " FROM " + t.hinted(t.claim_index().index) +
         where({in_subscription_queue(t), t.claim_index().skips_finished ? is_pending(t) : Sql()}) +
         " ORDER BY " + name + " DESC LIMIT 1)";
-    return PagedGroupScan{
+    return PagedFifoGroupScan{
         page, t.select(
                   group, "(SELECT rowq_group FROM " + group_page(t) +
                              " ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < " +
@@ -295,7 +298,7 @@ LeasePlan lease_plan(const TableSql& t) {
         .update = t.statement(update + expiry + listed),
         .read_tokens = select_tokens(t, listed)};
     LeasePlan plan{method, CandidateScan{lock_due_rows(t), lock_after_cursor(t)}, {}, renewal};
-    if (t.table.all_groups()) plan.groups = group_scan(t);
+    if (t.table.all_fifo_groups()) plan.fifo_groups = fifo_group_scan(t);
     if (t.table.guards_leases()) plan.guard = lease_guard(t);
     if (t.table.writes_running())
         plan.requeue_expired =
@@ -328,10 +331,11 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
 SequencePlan sequence_plan(const TableSql& t) {
     const auto first = first_jobs(t);
     SequencePlan plan{
-        claim_setup(t), t.select(
-                            t.job_columns(), first.places + " LEFT JOIN " + rows_by_id(t) + " ON " +
-                                                 conjunction({first.is_claimable, holds_group(t)}) +
-                                                 first.order_by + skip_locked)};
+        claim_setup(t),
+        t.select(
+            t.job_columns(), first.places + " LEFT JOIN " + rows_by_id(t) + " ON " +
+                                 conjunction({first.is_claimable, holds_fifo_group(t)}) +
+                                 first.order_by + skip_locked)};
     if (t.uses(ClaimStrategy::lease)) plan.lease = lease_listed(t);
     return plan;
 }
@@ -419,9 +423,9 @@ ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
     if (t.uses(ClaimStrategy::advisory)) return advisory_plan(t);
     RowLockPlan plan{{claim_setup(t), lock_due_rows(t)}};
     if (row_lock_cursor) plan.claim.after_cursor = lock_after_cursor(t);
-    if (t.table.all_groups()) {
-        plan.method = RowLockPlan::GroupThenHead{};
-        plan.groups = group_scan(t);
+    if (t.table.all_fifo_groups()) {
+        plan.method = RowLockPlan::FifoGroupThenHead{};
+        plan.fifo_groups = fifo_group_scan(t);
     } else if (t.table.locks_separately()) {
         const Sql row = where({t.id + " = " + Parameter::id, in_queue(t), is_claimable(t)});
         plan.method =

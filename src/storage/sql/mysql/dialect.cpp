@@ -213,7 +213,8 @@ public:
             if (table.has(role)) columns.push_back(literal(table.column(role)));
         }
         if (table.strategy() == ClaimStrategy::advisory && table.has(Role::created_at))
-            columns.push_back(literal(table.column(Role::created_at))); // see TableSql::stamp()
+            columns.push_back(
+                literal(table.column(Role::created_at))); // see TableSql::incarnation()
         if (columns.empty()) return text.build(*this);
         text
             << " UNION ALL SELECT CONCAT('column \"', column_name, '\" is overwritten whenever its row "

@@ -25,7 +25,7 @@ namespace rowq::detail::sql {
 // Raises an error that says what to do unless the server is a Citus coordinator.
 [[nodiscard]] std::string require_citus_ddl();
 
-// Gives each value of the standard table's bucket column its own shard. Idempotent.
+// Gives each value of the standard table's shard column its own shard. Idempotent.
 [[nodiscard]] std::string distribute_table_ddl(std::string_view table);
 
 } // namespace rowq::detail::sql

@@ -167,13 +167,14 @@ Sql try_group_xact_lock(const TableSql& t, const Sql& group) {
 // Scans the FIFO `groups` and locks up to `limit` of those whose first job can be claimed.
 Statement lock_free_groups(const TableSql& t, const Sql& groups) {
     const Sql free = conjunction(
-        {has_due_head(t, scanned_group), group_has_no(t, Leases::active, scanned_group)});
+        {has_due_head(t, scanned_fifo_group), group_has_no(t, Leases::active, scanned_fifo_group)});
     const Sql locked =
-        "CASE WHEN " + free + " THEN " + try_group_xact_lock(t, scanned_group) + " END";
+        "CASE WHEN " + free + " THEN " + try_group_xact_lock(t, scanned_fifo_group) + " END";
     return t.statement(
         "WITH RECURSIVE rowq_groups(rowq_group) AS (" + groups +
             "), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups" +
-            where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " + Parameter::limit +
+            where({is_not_dead_letter(t, scanned_fifo_group), locked}) + " LIMIT " +
+            Parameter::limit +
             ") SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',"
             " CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL",
         {Output::queue});
@@ -182,13 +183,14 @@ Statement lock_free_groups(const TableSql& t, const Sql& groups) {
 // Before a FIFO claim: locks the group, unless a group scan does, and clears any expired leases.
 std::vector<Statement> fifo_setup(const TableSql& t) {
     std::vector<Statement> setup;
-    if (!t.table.all_groups())
+    if (!t.table.all_fifo_groups())
         setup.push_back(t.statement(
             "SELECT set_config('rowq.group_taken', CAST(" +
             try_group_xact_lock(t, Parameter::queue) + " AS text), true)"));
     if (!t.uses(ClaimStrategy::lease)) return setup;
-    const Sql expired = t.table.all_groups() ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
-                                             : conjunction({has_expired_lease(t), group_is_locked});
+    const Sql expired = t.table.all_fifo_groups()
+                            ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
+                            : conjunction({has_expired_lease(t), group_is_locked});
     // Locked rows are skipped, because their holder is settling or renewing them.
     setup.push_back(postgres_update_expired(t, clear_lease(t), expired));
     return setup;
@@ -197,15 +199,15 @@ std::vector<Statement> fifo_setup(const TableSql& t) {
 // Selects the claimable head of each group that the setup or the group scan has locked.
 Sql due_heads(const TableSql& t, const Sql& columns, const Sql& locking) {
     const Sql select = "SELECT " + columns + " FROM " + t.name;
-    if (!t.table.all_groups())
+    if (!t.table.all_fifo_groups())
         return select + where({is_claimable_head(t), group_is_locked}) + locking;
     return "SELECT rowq_head.* FROM unnest(" + locked_groups(t) +
            ") AS rowq_listed(rowq_group) CROSS JOIN LATERAL (" + select +
-           where({is_claimable_head(t, scanned_group)}) + locking + ") AS rowq_head";
+           where({is_claimable_head(t, scanned_fifo_group)}) + locking + ") AS rowq_head";
 }
 
-GroupScan group_scan(const TableSql& t) {
-    return RecursiveGroupScan{
+FifoGroupScan fifo_group_scan(const TableSql& t) {
+    return RecursiveFifoGroupScan{
         lock_free_groups(t, first_group(t, "") + union_later_groups(t)),
         lock_free_groups(t, first_group(t, " > " + Parameter::queue) + union_later_groups(t))};
 }
@@ -213,7 +215,7 @@ GroupScan group_scan(const TableSql& t) {
 SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {
     const auto first = first_jobs(t);
     const auto columns = t.job_columns();
-    const bool scans = t.table.all_groups();
+    const bool scans = t.table.all_fifo_groups();
     SequencePlan plan{
         fifo_setup(t), t.statement(
                            "SELECT rowq_job.* FROM " + first.places +
@@ -295,9 +297,9 @@ RowLockPlan row_lock_plan(const TableSql& t) {
     auto columns = t.with_sort_key(t.job_columns());
     if (t.table.locks_separately()) columns.push_back({"CAST(ctid AS text)", Output::version});
     RowLockPlan plan{lock_due_rows(t, columns)};
-    if (t.table.all_groups()) {
-        plan.method = RowLockPlan::GroupWithHead{};
-        plan.groups = group_scan(t);
+    if (t.table.all_fifo_groups()) {
+        plan.method = RowLockPlan::FifoGroupWithHead{};
+        plan.fifo_groups = fifo_group_scan(t);
     } else if (t.table.locks_separately()) {
         columns.back() = save_ctid();
         const Sql row = where(
@@ -336,7 +338,7 @@ LeasePlan lease_plan(const TableSql& t) {
     const auto claim = claim_query(t, [&](SelectDue select) { return claim_leases(t, select); });
     LeasePlan plan{
         LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{postgres_renew(t)}};
-    if (t.table.all_groups()) plan.groups = group_scan(t);
+    if (t.table.all_fifo_groups()) plan.fifo_groups = fifo_group_scan(t);
     if (t.table.writes_running())
         plan.requeue_expired = postgres_update_expired(
             t, set_requeued(t), conjunction({in_subscription(t), is_abandoned(t)}));

@@ -34,7 +34,7 @@ std::optional<Parameter> written(
     case Role::status: return Parameter::status;
     case Role::created_at: return given(false, Parameter::now);
     case Role::kind: // one of shape.columns, if the push names it
-    case Role::bucket:
+    case Role::shard:
     case Role::unique_key:
     case Role::unique_slot:
     case Role::locked_by:
@@ -81,8 +81,8 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
-    if (table.sharded()) columns.push_back(t.column(Role::bucket));
-    if (shape.slot != Slot::none)
+    if (table.sharded()) columns.push_back(t.column(Role::shard));
+    if (shape.rank != Rank::none)
         columns.insert(columns.end(), {t.column(Role::unique_key), t.column(Role::unique_slot)});
     Sql text;
     text << "INSERT INTO " << dialect.quote_table(table.name());
@@ -98,12 +98,12 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
             list.emplace_back(
                 inserted_shard(dialect, table, values, shape.per_job ? row : 0, shape.shards));
         const Sql data(Parameter::data, false);
-        if (shape.slot != Slot::none)
-            list.insert(list.end(), {data, shape.slot == Slot::last ? last_slot(t) : data});
+        if (shape.rank != Rank::none)
+            list.insert(list.end(), {data, shape.rank == Rank::last ? last_rank(t) : data});
         text << (row == 0 ? "(" : ", (") << separated(list, ", ") << ")";
     }
     if (const auto index = unique_index(t);
-        shape.slot != Slot::none && dialect.capabilities().on_conflict)
+        shape.rank != Rank::none && dialect.capabilities().on_conflict)
         return t.statement(
             text + " ON CONFLICT " + index.columns + " WHERE " + index.predicate +
             " DO NOTHING RETURNING " + t.id + ", " + t.column(Role::unique_key));

@@ -6,8 +6,8 @@
 
 namespace rowq::detail::sql {
 
-// How a unique job gets its slot. Its key, and then the slot or the key again, are its last values.
-enum class Slot : std::uint8_t { none, given, last };
+// How a unique job gets its rank. Its key, and then the rank or the key again, are its last values.
+enum class Rank : std::uint8_t { none, given, last };
 
 // Which optional values a push supplies. A generated column without a value gets its default.
 struct InsertShape {
@@ -17,7 +17,7 @@ struct InsertShape {
     bool partition_key = false;
     bool id = false;
     std::vector<std::string> columns = {}; // written last, each as a Parameter::data
-    Slot slot = Slot::none;
+    Rank rank = Rank::none;
     bool per_job = false;           // each row has its own queue and options
     std::vector<Shard> shards = {}; // where jobs without a partition key may go; empty: anywhere
 
@@ -42,7 +42,7 @@ struct WrittenColumn {
 
 // Builds an insert of `rows` rows that returns their ids in order, if the dialect can. The first
 // row's parameters follow written_columns(). Later rows add only the parameters that are not
-// shared; a multi-row insert needs at least one of those. With a slot, it skips the rows whose slot
+// shared; a multi-row insert needs at least one of those. With a rank, it skips the rows whose rank
 // is taken and also returns the keys, or on MySQL fails.
 [[nodiscard]] Statement insert_jobs(
     const TableSql& t, const InsertShape& shape, std::size_t rows = 1);

@@ -13,7 +13,7 @@ namespace rowq::detail::sql {
 
 namespace {
 
-std::string slot_of(const TableSql& t) { return t.column(Role::unique_slot); }
+std::string rank_of(const TableSql& t) { return t.column(Role::unique_slot); }
 
 // The real queue column, even if partition keys act as FIFO groups. Null if there is none.
 const std::string* key_queue_column(const TableSpec& table) {
@@ -36,7 +36,7 @@ std::vector<std::string> unique_index_columns(const TableSql& t) {
     return names;
 }
 
-// Only for jobs that have a slot.
+// Only for jobs that have a rank.
 Sql in_key_queue(const TableSql& t, const Sql& queue) {
     const auto* column = indexed_queue_column(t);
     return column == nullptr ? Sql() : t.dialect.quote(*column) + " = " + queue;
@@ -47,22 +47,22 @@ std::string key_queue_of_row(const TableSql& t) {
     return column == nullptr ? "''" : t.name + "." + t.dialect.quote(*column);
 }
 
-// The clauses that look a key up in the slots from `first` to `last`. If its statistics date from an empty
-// table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the slot.
-Sql where_in_slots(const TableSql& t, int first, int last, const Sql& condition) {
+// The clauses that look a key up in the ranks from `first` to `last`. If its statistics date from an empty
+// table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the rank.
+Sql where_in_ranks(const TableSql& t, int first, int last, const Sql& condition) {
     const bool sorts = t.dialect.index_features().may_filter_keys;
     std::string list = std::to_string(first);
-    for (int slot = std::min(first + 1, last); slot <= last; ++slot)
-        list += fmt::format(", {}", slot);
-    const auto slots = first == last && !sorts ? fmt::format(" = {}", first) : " IN (" + list + ")";
-    return where({slot_of(t) + slots, condition}) + (sorts ? " ORDER BY " + slot_of(t) : "");
+    for (int rank = std::min(first + 1, last); rank <= last; ++rank)
+        list += fmt::format(", {}", rank);
+    const auto ranks = first == last && !sorts ? fmt::format(" = {}", first) : " IN (" + list + ")";
+    return where({rank_of(t) + ranks, condition}) + (sorts ? " ORDER BY " + rank_of(t) : "");
 }
 
 // The id of the job that holds the key of the outer row and meets `condition`, or NULL.
 Sql key_holder(const TableSql& t, const Sql& condition = {}) {
     const Sql same_key = t.equals(Role::unique_key, t.name + "." + t.column(Role::unique_key));
     return "(SELECT " + t.id + " FROM " + t.name + " AS rowq_holder" +
-           where_in_slots(
+           where_in_ranks(
                t, 0, 0, conjunction({same_key, in_key_queue(t, key_queue_of_row(t)), condition})) +
            ")";
 }
@@ -95,8 +95,8 @@ Sql waits_for_retry(const TableSql& t) {
     return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
 }
 
-// A slot above 2 that no other job has. Larger slots are promoted first, and go to smaller ids.
-std::string own_slot(const TableSql& t) {
+// A rank above 2 that no other job has. Larger ranks are promoted first, and go to smaller ids.
+std::string own_rank(const TableSql& t) {
     if (const auto* id = t.find(Role::id); id != nullptr && is_integer(*id))
         return "4000000000000000003 - " + t.id + " % 4000000000000000000";
     return "3 + " + std::string(t.dialect.random_integer());
@@ -107,17 +107,17 @@ Sql where_job(const TableSql& t, const Sql& condition = "true") {
     return where({t.equals(Role::id, Parameter::id), "(" + condition + ") IS TRUE"});
 }
 
-Statement set_slot(const TableSql& t, const Sql& slot, const Sql& rows) {
-    return t.statement("UPDATE " + t.name + " SET " + t.equals(Role::unique_slot, slot) + rows);
+Statement set_rank(const TableSql& t, const Sql& rank, const Sql& rows) {
+    return t.statement("UPDATE " + t.name + " SET " + t.equals(Role::unique_slot, rank) + rows);
 }
 
 // IS TRUE keeps planners away from the claim index. Redriven jobs come first, as they are older.
 Statement select_deferred(const TableSql& t, const Sql& columns, const Sql& condition) {
     const Sql queue = t.table.filter_column().empty() ? Sql() : in_key_queue(t, Parameter::queue);
     return t.statement(
-        "SELECT " + columns + " FROM " + t.name + " WHERE " + slot_of(t) + " > 0 AND (" +
+        "SELECT " + columns + " FROM " + t.name + " WHERE " + rank_of(t) + " > 0 AND (" +
         conjunction({queue, "NOT " + has_ended(t), condition}) + ") IS TRUE ORDER BY " +
-        slot_of(t) + " DESC LIMIT " + Parameter::limit);
+        rank_of(t) + " DESC LIMIT " + Parameter::limit);
 }
 
 } // namespace
@@ -173,7 +173,7 @@ std::optional<std::string> galera_index_ddl(
 }
 
 Sql is_not_deferred(const TableSql& t) {
-    return t.has(Role::unique_slot) ? "(" + slot_of(t) + " > 0) IS NOT TRUE" : "";
+    return t.has(Role::unique_slot) ? "(" + rank_of(t) + " > 0) IS NOT TRUE" : "";
 }
 
 Sql waits_for_no_later_job(const TableSql& t) {
@@ -184,23 +184,23 @@ Sql waits_for_no_later_job(const TableSql& t) {
     return "(" + is_not_deferred(t) + " OR " + key_holder(t, later) + " IS NULL)";
 }
 
-Sql redriven_slot(const TableSql& t, bool moves) {
-    return "CASE" + (moves ? "" : " WHEN " + slot_of(t) + " = 0 THEN 0") + " WHEN " +
-           t.column(Role::unique_key) + " IS NOT NULL THEN " + own_slot(t) + " END";
+Sql redriven_rank(const TableSql& t, bool moves) {
+    return "CASE" + (moves ? "" : " WHEN " + rank_of(t) + " = 0 THEN 0") + " WHEN " +
+           t.column(Role::unique_key) + " IS NOT NULL THEN " + own_rank(t) + " END";
 }
 
-// The lock keeps the deferred job from leaving its slot before the insert conflicts with it.
-Sql last_slot(const TableSql& t) {
+// The lock keeps the deferred job from leaving its rank before the insert conflicts with it.
+Sql last_rank(const TableSql& t) {
     const Sql key = conjunction(
         {t.equals(Role::unique_key, {Parameter::data, false}),
          in_key_queue(t, {Parameter::queue, false})});
     const auto find = [&](int first, int last, const char* lock) {
-        return "(SELECT " + slot_of(t) + " FROM " + t.name + " AS rowq_deferred" +
-               where_in_slots(t, first, last, key) + " LIMIT 1" + lock + "), ";
+        return "(SELECT " + rank_of(t) + " FROM " + t.name + " AS rowq_deferred" +
+               where_in_ranks(t, first, last, key) + " LIMIT 1" + lock + "), ";
     };
     if (!t.dialect.capabilities().inserts_lock_their_reads)
         return "COALESCE(" + find(1, 2, " FOR SHARE") + "0)";
-    // InnoDB locks what this reads. With a list of slots, it may scan and wait for a running job.
+    // InnoDB locks what this reads. With a list of ranks, it may scan and wait for a running job.
     return "COALESCE(" + find(1, 1, "") + find(2, 2, "") + "0)";
 }
 
@@ -208,7 +208,7 @@ Sql last_slot(const TableSql& t) {
 Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
     KeyLookup lookup) {
-    // An old snapshot may show a deleted job beside the transaction's own in the same slot. InnoDB
+    // An old snapshot may show a deleted job beside the transaction's own in the same rank. InnoDB
     // would end an exact lookup at the first, so it gets a range that holds only this key.
     const bool as_ranges =
         lookup.in_old_snapshot && t.dialect.index_features().stops_at_first_match;
@@ -224,26 +224,26 @@ Statement select_existing_jobs(
         t.dialect.exact_text("job_id") + " FROM " + control.qualified(requests_table) +
         " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
     const auto select = [&](const Sql& matches) {
-        return "SELECT " + t.id + ", " + key + ", " + slot_of(t) + ", NOT (" + is_unleased(t) +
+        return "SELECT " + t.id + ", " + key + ", " + rank_of(t) + ", NOT (" + is_unleased(t) +
                ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending, " +
                marked_headers(t) + " AS rowq_headers FROM " + t.hinted(find_unique_index(t)) +
-               where_in_slots(
+               where_in_ranks(
                    t, lookup.only_deferred ? 1 : 0, 2,
                    conjunction({matches, in_key_queue(t, Parameter::queue)}));
     };
     if (as_ranges) return t.statement(select("(" + separated(list, " OR ") + ")"));
     if (!t.dialect.index_features().may_filter_keys || keys.size() == 1)
         return t.statement(select(key + " IN (" + separated(list, ", ") + ")"));
-    // PostgreSQL may apply a list only as a filter on all jobs in the slots.
+    // PostgreSQL may apply a list only as a filter on all jobs in the ranks.
     return t.statement(
         "SELECT rowq_job.* FROM unnest(ARRAY[" + separated(list, ", ") +
         "]) AS rowq_keys(rowq_key) CROSS JOIN LATERAL (" + select(key + " = rowq_key") +
         ") AS rowq_job");
 }
 
-Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked) {
+Statement lock_waiting_job(const TableSql& t, int rank, bool skips_locked) {
     const Sql unchanged = conjunction(
-        {t.equals(Role::unique_slot, std::to_string(slot)),
+        {t.equals(Role::unique_slot, std::to_string(rank)),
          t.equals(Role::unique_key, Parameter::key), is_unleased(t)});
     const auto lock = RowChange::keeps_keys;
     return t.statement(
@@ -265,20 +265,20 @@ Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids) {
 Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
     return t.statement(
         "SELECT 1 FROM " + control.qualified(promises_table) +
-        " WHERE scope = " + Sql::value(scope::of(scope::steps, rowq::to_string(job))) +
+        " WHERE scope = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
         " AND (table_name = " + control.job_table_key() + ") IS TRUE LIMIT 1");
 }
 
 Statement select_awaited_job(const TableSql& t) {
     return t.statement(
         "SELECT " + key_holder(t) + ", " + t.column(Role::unique_key) + " FROM " + t.name +
-        where_job(t, slot_of(t) + " > 0"));
+        where_job(t, rank_of(t) + " > 0"));
 }
 
 UniqueJobSql::UniqueJobSql(const TableSql& t)
-    : take_write_lock(set_slot(t, "NULL", " WHERE false")),
+    : take_write_lock(set_rank(t, "NULL", " WHERE false")),
       any_deferred_in_table(t.statement(
-          "SELECT 1 FROM " + t.name + " WHERE " + slot_of(t) + " > 0 ORDER BY " + slot_of(t) +
+          "SELECT 1 FROM " + t.name + " WHERE " + rank_of(t) + " > 0 ORDER BY " + rank_of(t) +
           " DESC LIMIT 1")),
       any_deferred(select_deferred(t, "1", {})),
       promotable(select_deferred(
@@ -287,13 +287,13 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
           key_holder(t, "NOT " + gives_up_key(t)) + " IS NULL")),
       replacing(select_deferred(
           t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
-          slot_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
+          rank_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
       remove(t.statement(change_to(t, lifecycle::State::deleted) + where_job(t))),
       try_lock(t.statement(
           "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
-      set_aside(set_slot(t, own_slot(t), where_job(t, slot_of(t) + " > 0"))),
-      release(set_slot(t, "NULL", where_job(t, gives_up_key(t)))),
-      promote(set_slot(t, "0", where_job(t, slot_of(t) + " > 0"))) {}
+      set_aside(set_rank(t, own_rank(t), where_job(t, rank_of(t) + " > 0"))),
+      release(set_rank(t, "NULL", where_job(t, gives_up_key(t)))),
+      promote(set_rank(t, "0", where_job(t, rank_of(t) + " > 0"))) {}
 
 UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
     const auto query = [&](const std::string& text) {

@@ -1,11 +1,11 @@
-// The SQL of unique jobs. A unique index on (slot, key, queue) admits one job to each slot of a key,
-// and claims take no job whose slot is above 0. Two jobs of a key therefore never run at once,
+// The SQL of unique jobs. The jobs of a key have a rank, which is stored in the column unique_slot.
+// A unique index on (rank, key, queue) admits one job to each rank of a key, and claims take no job whose rank is above 0. Two jobs of a key therefore never run at once,
 // whatever publishers and workers do.
 //
 //   NULL       the job has no key, or has ended
 //   0          the job holds its key
-//   1          the job is deferred until it can move to slot 0
-//   2          likewise, and it replaces the job in slot 0 if that fails
+//   1          the job is deferred until it can move to rank 0
+//   2          likewise, and it replaces the job with rank 0 if that fails
 //   3 or more  like 1, but pushes ignore it; one per job, so that a redrive meets no conflict
 #pragma once
 
@@ -37,23 +37,23 @@ inline constexpr std::string_view generated_queue_column = "unique_queue"; // se
 // In strict order a deferred job keeps its place, unless it would block the job that it waits for.
 [[nodiscard]] Sql waits_for_no_later_job(const TableSql& t);
 
-// The slot of a job that is redriven, within its queue or from another queue or table.
-[[nodiscard]] Sql redriven_slot(const TableSql& t, bool moves);
-// The slot in which a new job conflicts with the last job of its key, which is a Parameter::data.
-[[nodiscard]] Sql last_slot(const TableSql& t);
+// The rank of a job that is redriven, within its queue or from another queue or table.
+[[nodiscard]] Sql redriven_rank(const TableSql& t, bool moves);
+// The rank in which a new job conflicts with the last job of its key, which is a Parameter::data.
+[[nodiscard]] Sql last_rank(const TableSql& t);
 
 struct KeyLookup {
-    bool only_deferred = false;   // leaves out slot 0
+    bool only_deferred = false;   // leaves out rank 0
     bool in_old_snapshot = false; // the transaction may have begun long ago
 };
-// Selects the jobs in slots 0 to 2 of `keys` in Parameter::queue: the id, key and slot, whether the
+// Selects the jobs in ranks 0 to 2 of `keys` in Parameter::queue: the id, key and rank, whether the
 // job is leased, whether it has ended or is being cancelled, and marked_headers().
 [[nodiscard]] Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
     KeyLookup lookup = {});
 // Locks the job Parameter::id and selects its marked_headers(), if it is unleased and still has
-// Parameter::key and `slot`.
-[[nodiscard]] Statement lock_waiting_job(const TableSql& t, int slot, bool skips_locked);
+// Parameter::key and `rank`.
+[[nodiscard]] Statement lock_waiting_job(const TableSql& t, int rank, bool skips_locked);
 // Selects those of the jobs whose latest attempt may have crashed. If it was their last, they die at
 // their next claim.
 [[nodiscard]] Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids);
@@ -70,15 +70,15 @@ struct UniqueJobSql {
     Statement take_write_lock; // SQLite; changes nothing
     Statement any_deferred_in_table;
     // These read the subscription's deferred jobs. `promotable` selects the id, key and queue of up to
-    // Parameter::limit that can take their key, and the ended job that is still in slot 0, or NULL.
-    // `replacing` selects the id and key of those in slot 2, and the failed job that each replaces.
+    // Parameter::limit that can take their key, and the ended job that still has rank 0, or NULL.
+    // `replacing` selects the id and key of those with rank 2, and the failed job that each replaces.
     Statement any_deferred, promotable, replacing;
     // These are about the job Parameter::id.
     Statement remove;
     Statement try_lock;  // selects a row unless another session has locked it
-    Statement set_aside; // frees slot 1 or 2, but leaves the job deferred
-    Statement release;   // frees the slot of a job that has ended
-    Statement promote;   // moves a deferred job to slot 0
+    Statement set_aside; // frees rank 1 or 2, but leaves the job deferred
+    Statement release;   // frees the rank of a job that has ended
+    Statement promote;   // moves a deferred job to rank 0
 };
 
 // A window outlasts its job, so it is a row of rowq_unique_keys. The comments give the parameters.

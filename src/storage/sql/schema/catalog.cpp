@@ -68,7 +68,7 @@ bool holds_pending_jobs(const TableSpec& table, const CatalogIndex& index) {
         if (marker == Role::failed_at && table.dead_head_blocks()) continue;
         if (table.has(marker)) implied.push_back(pending_term(table, marker));
     }
-    if (table.reads_by_key() && table.key_scope() != KeyScope::null_key)
+    if (table.reads_by_key() && table.key_access() != KeyAccess::null_key)
         implied.push_back(table.column(Role::partition_key) + " is not null");
     return holds_rows(index, joined(implied, " and "));
 }
@@ -128,7 +128,7 @@ IndexChoice choose_index(
             if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
             ++filters;
             // To skip finished FIFO groups, an index needs the marker before the group column.
-            if (!table.scans_groups() || matched < prefix)
+            if (!table.scans_fifo_groups() || matched < prefix)
                 std::erase_if(missing, [&](Role marker) { return table.column(marker) == column; });
         }
         if (matched < wanted.size() || !eligible(index)) continue;

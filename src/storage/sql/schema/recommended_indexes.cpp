@@ -29,10 +29,10 @@ IndexParts index_on(
     for (const auto& name : t.table.indexed_queue_columns())
         columns.push_back(t.dialect.quote(name));
     const auto markers = t.table.finish_markers();
-    if (!markers.empty()) suffix += t.table.scans_groups() ? "_all_pending" : "_pending";
+    if (!markers.empty()) suffix += t.table.scans_fifo_groups() ? "_all_pending" : "_pending";
     const auto add = [&](const std::string& column) {
         if (std::ranges::count(columns, column) == 0 && order.find(column) == std::string::npos)
-            columns.insert(columns.end() - (t.table.scans_groups() ? 1 : 0), column);
+            columns.insert(columns.end() - (t.table.scans_fifo_groups() ? 1 : 0), column);
     };
     if (t.has(Role::status) && predicate != t.status_is(Status::pending))
         columns.insert(columns.begin(), t.column(Role::status));
@@ -94,7 +94,7 @@ std::vector<IndexAdvice> index_advice(
     const auto leases = choose_lease_index(dialect, table, catalog);
     // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
     // range.
-    const bool reads_whole_group = table.all_groups() && !dialect.index_features().partial;
+    const bool reads_whole_group = table.all_fifo_groups() && !dialect.index_features().partial;
     if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
         missing.push_back(
             {"no index finds the running job of a FIFO group, so large groups slow claims",
@@ -104,7 +104,7 @@ std::vector<IndexAdvice> index_advice(
 
 std::optional<IndexAdvice> key_index_advice(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
-    const TableSpec by_key = table.with_key_scope(KeyScope::null_key); // needs the complete index
+    const TableSpec by_key = table.with_key_access(KeyAccess::null_key); // needs the complete index
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
     const std::string hint =
@@ -148,7 +148,7 @@ std::optional<std::string> keyed_jobs_index_ddl(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     if (!table.keyed() || table.fifo() || table.fair() || !dialect.index_features().partial)
         return std::nullopt;
-    const TableSpec by_key = table.with_key_scope(KeyScope::each_key);
+    const TableSpec by_key = table.with_key_access(KeyAccess::each_key);
     if (choose_claim_index(dialect, by_key, catalog).index != nullptr) return std::nullopt;
     auto index = claim_index(dialect, by_key);
     index.suffix = "_keyed";
@@ -170,7 +170,7 @@ std::vector<IndexParts> required_indexes(const Dialect& dialect, const TableSpec
     if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())
         indexes.push_back(in_flight_index(dialect, table));
     if (table.fair())
-        indexes.push_back(claim_index(dialect, table.with_key_scope(KeyScope::each_key)));
+        indexes.push_back(claim_index(dialect, table.with_key_access(KeyAccess::each_key)));
     return indexes;
 }
 

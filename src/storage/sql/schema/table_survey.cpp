@@ -34,7 +34,7 @@ const char* settlement_parameter_name(Parameter parameter) {
     case Parameter::token: return "{token}";
     case Parameter::claimed_at: return "{claimed_at}";
     case Parameter::due_at: return "{due_at}";
-    case Parameter::stamp: return "{created_at}";
+    case Parameter::incarnation: return "{created_at}";
     case Parameter::destination: return "{dead_letter}";
     case Parameter::failed_attempt: return "{attempt}";
     case Parameter::worker:

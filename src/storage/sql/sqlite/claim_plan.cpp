@@ -17,7 +17,7 @@ ResultColumns candidate_columns(const TableSql& t) {
     auto columns =
         t.uses(ClaimStrategy::lease) ? t.job_columns() : ResultColumns{{t.id, Output::id}};
     if (t.uses(ClaimStrategy::advisory)) columns.push_back({t.lock_key(), Output::key});
-    if (t.table.all_groups() && t.uses(ClaimStrategy::row_lock))
+    if (t.table.all_fifo_groups() && t.uses(ClaimStrategy::row_lock))
         columns.push_back(t.group_column());
     columns = t.with_sort_key(columns);
     if (t.table.has_crash_marker()) columns.push_back(t.crashed_attempt());
@@ -109,7 +109,7 @@ CandidateScan candidates(const TableSql& t) {
 Statement recheck(const TableSql& t) {
     auto columns = t.job_columns();
     if (t.uses(ClaimStrategy::advisory)) columns.push_back({t.lock_key(), Output::key});
-    const std::string group = t.table.all_groups() ? "rowq_row." + t.column(Role::queue) : "";
+    const std::string group = t.table.all_fifo_groups() ? "rowq_row." + t.column(Role::queue) : "";
     const Sql is_head = t.table.fifo() ? t.id + " = " + head_id(t, group) : Sql();
     return t.select(
         columns, "(SELECT " + listed_id(t) + " AS rowq_id FROM json_each(" + Parameter::ids +
@@ -126,11 +126,11 @@ Statement update_listed(const TableSql& t, const Sql& assignments) {
 }
 
 // Takes no locks: SQLite has a single writer, and file locks are acquired later.
-std::optional<GroupScan> group_scan(const TableSql& t) {
-    if (!t.table.all_groups()) return std::nullopt;
+std::optional<FifoGroupScan> fifo_group_scan(const TableSql& t) {
+    if (!t.table.all_fifo_groups()) return std::nullopt;
     const Sql free = where(
-        {is_not_dead_letter(t, scanned_group), has_due_head(t, scanned_group),
-         group_has_no(t, Leases::active, scanned_group)});
+        {is_not_dead_letter(t, scanned_fifo_group), has_due_head(t, scanned_fifo_group),
+         group_has_no(t, Leases::active, scanned_fifo_group)});
     const auto scan = [&](const Sql& start) {
         return t.statement(
             "WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT " + first_group(t, start) +
@@ -138,7 +138,7 @@ std::optional<GroupScan> group_scan(const TableSql& t) {
                 Parameter::limit,
             {Output::queue});
     };
-    return RecursiveGroupScan{scan(" IS NOT NULL"), scan(" > " + Parameter::queue)};
+    return RecursiveFifoGroupScan{scan(" IS NOT NULL"), scan(" > " + Parameter::queue)};
 }
 
 // The lists are materialised, or one would be parsed again for each element of the other.
@@ -173,14 +173,15 @@ SequencePlan sequence_plan(const TableSql& t) {
 ClaimPlan claim_plan(const TableSql& t) {
     if (t.uses(ClaimStrategy::lease)) {
         const LeasePlan::SelectUpdate method{claim_setup(t), update_listed(t, t.set_lease())};
-        LeasePlan plan{method, candidates(t), group_scan(t), LeasePlan::RenewReturning{renew(t)}};
+        LeasePlan plan{
+            method, candidates(t), fifo_group_scan(t), LeasePlan::RenewReturning{renew(t)}};
         if (t.table.writes_running())
             plan.requeue_expired = t.statement(
                 "UPDATE " + t.name + " SET " + set_requeued(t) +
                 where({in_subscription(t), is_abandoned(t)}));
         return plan;
     }
-    FileLockPlan plan{candidates(t), group_scan(t), recheck(t), std::nullopt};
+    FileLockPlan plan{candidates(t), fifo_group_scan(t), recheck(t), std::nullopt};
     if (t.uses(ClaimStrategy::advisory) && t.has(Role::attempt))
         plan.count_attempts = update_listed(t, t.set_next_attempt());
     return plan;

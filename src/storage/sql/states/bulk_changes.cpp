@@ -123,7 +123,7 @@ BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     return statements;
 }
 
-// A unique job gets a slot of its own, so it cannot conflict with a job in the destination.
+// A unique job gets a rank of its own, so it cannot conflict with a job in the destination.
 BulkStatements move_statements(
     const JobView& view, const JobFilter& filter, const std::string& to) {
     const TableSql& t = view.t;
@@ -132,7 +132,7 @@ BulkStatements move_statements(
          "(" + queue_of_job(t) + " = " + Sql::value(to) + ") IS NOT TRUE"});
     Sql update = "UPDATE " + t.name + " SET " + t.equals(Role::queue, Sql::value(to));
     if (t.has(Role::unique_slot))
-        update << ", " << t.equals(Role::unique_slot, redriven_slot(t, true));
+        update << ", " << t.equals(Role::unique_slot, redriven_rank(t, true));
     auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys);
     statements.changes_queued_jobs = true;
     statements.move = statements.change;

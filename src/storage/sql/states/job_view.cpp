@@ -175,7 +175,7 @@ Sql select_stored_jobs(const JobView& view, std::string_view from) {
     const Sql due_at = t.has(Role::due_at) ? t.column(Role::due_at) : "NULL";
     const Sql created_at =
         t.has(Role::created_at) ? t.dialect.stable_text(t.column(Role::created_at)) : "''";
-    const Sql key = groups_by_key(t.table.ordering()) && t.table.keyed()
+    const Sql key = orders_by_key(t.table.ordering()) && t.table.keyed()
                         ? t.dialect.stable_text(t.column(Role::partition_key))
                         : "''";
     const Sql columns = separated(

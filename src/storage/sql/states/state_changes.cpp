@@ -19,7 +19,7 @@ Sql redriven_due_time(const TableSql& t) {
 // The value that a redrive gives the column with this role. Empty if it keeps its value.
 Sql redriven_value(const TableSql& t, Role role, bool moves) {
     switch (role) {
-    case Role::unique_slot: return redriven_slot(t, moves);
+    case Role::unique_slot: return redriven_rank(t, moves);
     case Role::attempt: return std::to_string(t.table.first_attempt());
     case Role::due_at: return redriven_due_time(t);
     case Role::status: return constant(t.table.value(Status::pending));
@@ -38,13 +38,13 @@ Sql set_finished(const TableSql& t, Status status, bool may_block) {
     const Role marker = status == Status::done ? Role::processed_at : Role::failed_at;
     // A dead job that blocks its FIFO group keeps its key, so that it is first again after a redrive.
     const bool keeps_key = status == Status::dead && (may_block || t.table.dead_head_blocks());
-    const Sql slot =
+    const Sql rank =
         keeps_key ? "CASE WHEN " + t.equals(Role::unique_slot, "0") + " THEN 0 END" : "NULL";
     const auto set_now = [&](Role role) { return t.equals(role, t.time(role, Parameter::now)); };
     const bool shares_time = status == Status::dead && t.table.dead_sets_processed_at();
     const Sql ended = separated(
         {set_now(marker), shares_time ? set_now(Role::processed_at) : Sql(),
-         t.equals(Role::unique_slot, slot)},
+         t.equals(Role::unique_slot, rank)},
         ", ");
     const bool keeps_lease = status == Status::done && t.table.keeps_locked_at();
     if (!t.table.has(status)) return separated({ended, keeps_lease ? Sql() : clear_lease(t)}, ", ");

@@ -110,7 +110,7 @@ WorkflowSql::Inserts WorkflowSql::inserts(
 
 db::Parameters WorkflowSql::values(const Promise& promise) {
     return std::vector<Value>{
-        promise.scope,
+        promise.owner,
         promise.name,
         static_cast<std::int64_t>(promise.state),
         bytes_or_null(promise.value),
@@ -118,7 +118,7 @@ db::Parameters WorkflowSql::values(const Promise& promise) {
         std::int64_t{promise.keep.count()},
         in_microseconds(promise.check_at),
         promise.ordinal,
-        null_if_empty(promise.group),
+        null_if_empty(promise.job_group),
         null_if_empty(promise.queue),
         null_if_empty(promise.kind),
         null_if_empty(promise.note)};
@@ -127,7 +127,7 @@ db::Parameters WorkflowSql::values(const Promise& promise) {
 db::Parameters WorkflowSql::values(const Wait& wait) {
     return {
         wait.job,
-        wait.scope,
+        wait.owner,
         static_cast<std::int64_t>(wait.relation),
         wait.version,
         wait.ordinal,
@@ -186,17 +186,17 @@ Sql WorkflowSql::waits_where(const Sql& condition) const {
 
 Sql WorkflowSql::where_key(const Promise& promise) const {
     return where(
-        {"scope = " + Sql::value(promise.scope), "name = " + Sql::value(promise.name), key_end_});
+        {"scope = " + Sql::value(promise.owner), "name = " + Sql::value(promise.name), key_end_});
 }
 
 Sql WorkflowSql::where_key(const Wait& wait) const {
     return where(
-        {"job_id = " + Sql::value(wait.job), "scope = " + Sql::value(wait.scope),
+        {"job_id = " + Sql::value(wait.job), "scope = " + Sql::value(wait.owner),
          "relation = " + std::to_string(static_cast<int>(wait.relation)), key_end_});
 }
 
-Statement WorkflowSql::select_promises(Names scopes, bool with_values, Lock lock) const {
-    Sql condition = is_named_in("scope", scopes);
+Statement WorkflowSql::select_promises(Names owners, bool with_values, Lock lock) const {
+    Sql condition = is_named_in("scope", owners);
     if (lock != Lock::none) condition << " AND name = '' AND " << key_end_; // locks no gap
     Sql text = promises_where(condition, with_values, "PRIMARY");
     if (lock == Lock::against_deletion) text << control_.pick(" FOR KEY SHARE", "", "");
@@ -207,24 +207,24 @@ Statement WorkflowSql::select_promises(Names scopes, bool with_values, Lock lock
 
 Statement WorkflowSql::select_promise(const Promise& key) const {
     return t_.statement(promises_where(
-        "scope = " + Sql::value(key.scope) + " AND name = " + Sql::value(key.name), true));
+        "scope = " + Sql::value(key.owner) + " AND name = " + Sql::value(key.name), true));
 }
 
-Statement WorkflowSql::select_first_promise(const std::string& scope) const {
+Statement WorkflowSql::select_first_promise(const std::string& owner) const {
     return t_.statement(
-        promises_where("scope = " + Sql::value(scope), true) + " ORDER BY ordinal, name LIMIT 1");
+        promises_where("scope = " + Sql::value(owner), true) + " ORDER BY ordinal, name LIMIT 1");
 }
 
 Statement WorkflowSql::select_promises_ending_in(
-    const std::string& scope, const std::string& end_of_name) const {
+    const std::string& owner, const std::string& end_of_name) const {
     return t_.statement(promises_where(
-        "scope = " + Sql::value(scope) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
+        "scope = " + Sql::value(owner) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
 }
 
-Statement WorkflowSql::last_ordinal(const std::string& scope) const {
+Statement WorkflowSql::last_ordinal(const std::string& owner) const {
     return t_.statement(
         "SELECT max(ordinal) FROM " + promises_ +
-        where({"scope = " + Sql::value(scope), in_table_}));
+        where({"scope = " + Sql::value(owner), in_table_}));
 }
 
 Statement WorkflowSql::select_members(const std::string& group, bool with_values) const {
@@ -254,7 +254,7 @@ Statement WorkflowSql::count_members(const std::string& group) const {
 
 // One index probe per state, all in one snapshot. Without the equal columns in ORDER BY, MySQL would
 // sort the members.
-Statement WorkflowSql::blocking_members(Names group_scopes) const {
+Statement WorkflowSql::blocking_members(Names group_owners) const {
     using enum ResultState;
     std::vector<std::string> probes;
     for (const auto state : {pending, dropped, dead, cancelled, deleted, expired})
@@ -264,10 +264,10 @@ Statement WorkflowSql::blocking_members(Names group_scopes) const {
             " ORDER BY job_group DESC, state DESC, ordinal DESC LIMIT 1)",
             fmt::arg("state", state_code(state)), fmt::arg("promises", promises_),
             fmt::arg("hint", control_.pick("", " FORCE INDEX (rowq_promises_job_group)", "")),
-            fmt::arg("start", scope::group.size() + 1), fmt::arg("table", in_table_)));
+            fmt::arg("start", owner::job_group.size() + 1), fmt::arg("table", in_table_)));
     return t_.statement(
         "SELECT scope, COALESCE(" + joined(probes, ", ") + ") FROM " + promises_ +
-        " AS rowq_group" + where({is_named_in("scope", group_scopes), in_table_}));
+        " AS rowq_group" + where({is_named_in("scope", group_owners), in_table_}));
 }
 
 Statement WorkflowSql::promises_to_check(Timestamp now, std::size_t limit) const {
@@ -291,10 +291,10 @@ Statement WorkflowSql::remove_step(const Promise& step) const {
         " AND ordinal + 0 = " + Sql::value(step.ordinal));
 }
 
-Statement WorkflowSql::leave_group(const Promise& member, Timestamp now) const {
+Statement WorkflowSql::leave_job_group(const Promise& member, Timestamp now) const {
     return t_.statement(
         "UPDATE " + promises_ + " SET job_group = NULL, check_us = " + time_value(now) +
-        where_key(member) + " AND (job_group = " + Sql::value(member.group) + ") IS TRUE");
+        where_key(member) + " AND (job_group = " + Sql::value(member.job_group) + ") IS TRUE");
 }
 
 // Here and below, "+ 0" keeps planners from choosing an index by that column.
@@ -307,22 +307,22 @@ Statement WorkflowSql::parent_waits_of(const std::string& job) const {
     return t_.statement(waits_where("job_id = " + Sql::value(job) + " AND relation + 0 IN (1, 2)"));
 }
 
-Statement WorkflowSql::active_waits_for(Names scopes) const {
-    return t_.statement(waits_where(is_named_in("scope", scopes) + " AND ticket + 0 > 0"));
+Statement WorkflowSql::active_waits_for(Names owners) const {
+    return t_.statement(waits_where(is_named_in("scope", owners) + " AND ticket + 0 > 0"));
 }
 
-Statement WorkflowSql::waiting_for(Names scopes) const {
+Statement WorkflowSql::waiting_for(Names owners) const {
     return t_.statement(
         "SELECT job_id FROM " + waits_ +
-        where({is_named_in("scope", scopes), "ticket + 0 > 0", in_table_}));
+        where({is_named_in("scope", owners), "ticket + 0 > 0", in_table_}));
 }
 
 // On MySQL, the lock makes this wait for the pushes that Lock::against_deletion does not cover.
-Statement WorkflowSql::needed_scopes(Names scopes) const {
+Statement WorkflowSql::needed_owners(Names owners) const {
     return t_.statement(
         "SELECT DISTINCT scope FROM " + waits_ +
         control_.pick("", " FORCE INDEX (rowq_waits_scope)", "") +
-        where({is_named_in("scope", scopes), in_table_}) +
+        where({is_named_in("scope", owners), in_table_}) +
         control_.pick("", " LOCK IN SHARE MODE", ""));
 }
 
@@ -348,11 +348,11 @@ Statement WorkflowSql::end_waits(
 }
 
 // The hints keep MySQL from scanning the table, and waiting for every lock in it.
-Statement WorkflowSql::postpone_promises(Names scopes, Timestamp now, Timestamp check_at) const {
+Statement WorkflowSql::postpone_promises(Names owners, Timestamp now, Timestamp check_at) const {
     return t_.statement(
         "UPDATE " + promises_ + control_.pick("", " FORCE INDEX (PRIMARY)", "") +
         " SET check_us = " + time_value(check_at) +
-        where({is_named_in("scope", scopes), "check_us + 0 <= " + time_value(now), in_table_}));
+        where({is_named_in("scope", owners), "check_us + 0 <= " + time_value(now), in_table_}));
 }
 
 Statement WorkflowSql::postpone_ended_waits(Names jobs, Timestamp now, Timestamp check_at) const {

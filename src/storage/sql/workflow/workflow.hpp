@@ -10,17 +10,18 @@
 
 namespace rowq::detail::sql {
 
-// A scope is one of these prefixes, followed by a job's id or a name.
-namespace scope {
+// The owner of a promise is one of these prefixes, followed by a job's id or a name. Its column is
+// named scope.
+namespace owner {
 inline constexpr std::string_view job = "job:", steps = "steps:", event = "event:",
-                                  group = "group:", signal = "signal:",
+                                  job_group = "group:", signal = "signal:",
                                   sleep = "sleep:"; // a sleep has no promise
 
 [[nodiscard]] inline std::string of(std::string_view prefix, std::string_view subject) {
     return std::string(prefix).append(subject);
 }
-[[nodiscard]] inline std::string subject(std::string_view scope) {
-    return std::string(scope.substr(scope.find(':') + 1));
+[[nodiscard]] inline std::string subject(std::string_view owner) {
+    return std::string(owner.substr(owner.find(':') + 1));
 }
 
 // The subject of a job's signals has two lines: their name and the job's id.
@@ -28,29 +29,29 @@ inline constexpr std::string_view job = "job:", steps = "steps:", event = "event
     return of(signal, name).append("\n").append(job_id);
 }
 // The job that owns a result, steps or signals.
-[[nodiscard]] inline std::string job_of(std::string_view scope) {
-    return scope.starts_with(signal) ? std::string(scope.substr(scope.find('\n') + 1))
-                                     : subject(scope);
+[[nodiscard]] inline std::string job_of(std::string_view owner) {
+    return owner.starts_with(signal) ? std::string(owner.substr(owner.find('\n') + 1))
+                                     : subject(owner);
 }
 // The name or id by which a user knows it.
-[[nodiscard]] inline std::string display_name(std::string_view scope) {
-    return subject(scope.starts_with(signal) ? scope.substr(0, scope.find('\n')) : scope);
+[[nodiscard]] inline std::string display_name(std::string_view owner) {
+    return subject(owner.starts_with(signal) ? owner.substr(0, owner.find('\n')) : owner);
 }
-} // namespace scope
+} // namespace owner
 
 // A row of rowq_promises: a job's result, an event, a signal, a job group or a step. For the
 // last, workflow::Record gives the meaning of the members.
 struct Promise {
-    std::string scope = {};
+    std::string owner = {};
     std::string name = {}; // empty except for steps; see workflow::StepName
     // A group is `pending` while it is open, `done` once closed, and `deleted` while it expires.
     ResultState state = ResultState::pending;
     std::optional<std::string> value = {}; // for a job that has failed, the error
     Timestamp changed_at = {};
     std::chrono::milliseconds keep = {};
-    Timestamp check_at = {};  // when retention looks at it next
-    std::int64_t ordinal = 0; // orders the members of a group, and the steps of a job
-    std::string group = {};   // the rest describes a job, whose row may be gone
+    Timestamp check_at = {};    // when retention looks at it next
+    std::int64_t ordinal = 0;   // orders the members of a group, and the steps of a job
+    std::string job_group = {}; // the rest describes a job, whose row may be gone
     std::string queue = {};
     std::string kind = {};
     // For a dead job, the queue or table to which it was moved. For a done one, why its value was not
@@ -62,12 +63,12 @@ struct Promise {
 struct Wait {
     enum class Relation : std::uint8_t {
         awaits,     // by the handler; also links a job to the children that its steps have pushed
-        after,      // PushOptions::after or after_group
+        after,      // PushOptions::after or after_job_group
         after_any,  // likewise, with run_anyway
         awaits_any, // by the handler, which needs only one of the job's active waits to end
     };
     std::string job = {};
-    std::string scope = {};
+    std::string owner = {};
     Relation relation = Relation::awaits;
     // Not 0 while the wait is active. It differs each time that the job begins to wait; see
     // Store::next_serial(). The column is named ticket.
@@ -118,32 +119,32 @@ public:
         const Sql& condition, bool with_values = false, std::string_view index = {}) const;
     [[nodiscard]] Sql waits_where(const Sql& condition) const;
 
-    [[nodiscard]] Statement select_promises(Names scopes, bool with_values, Lock lock = {}) const;
+    [[nodiscard]] Statement select_promises(Names owners, bool with_values, Lock lock = {}) const;
     [[nodiscard]] Statement select_promise(const Promise& key) const;
-    [[nodiscard]] Statement select_first_promise(const std::string& scope) const; // by ordinal
+    [[nodiscard]] Statement select_first_promise(const std::string& owner) const; // by ordinal
     [[nodiscard]] Statement select_promises_ending_in(
-        const std::string& scope, const std::string& end_of_name) const;
-    [[nodiscard]] Statement last_ordinal(const std::string& scope) const;
+        const std::string& owner, const std::string& end_of_name) const;
+    [[nodiscard]] Statement last_ordinal(const std::string& owner) const;
     [[nodiscard]] Statement select_members(const std::string& group, bool with_values) const;
     // Selects the members of a group that have one of these states: the `limit` newest for each.
     [[nodiscard]] Statement sample_members(
         const std::string& group, std::span<const ResultState> states, std::size_t limit) const;
     // Selects for each state of a group's members: the state, their number and their latest change.
     [[nodiscard]] Statement count_members(const std::string& group) const;
-    // Selects each of these groups' scopes, with a pending member or else a failed one. The member is
-    // the digit of its state followed by its scope, or NULL if all members are done.
-    [[nodiscard]] Statement blocking_members(Names group_scopes) const;
+    // Selects each of these groups' owners, with a pending member or else a failed one. The member is
+    // the digit of its state followed by its owner, or NULL if all members are done.
+    [[nodiscard]] Statement blocking_members(Names group_owners) const;
     [[nodiscard]] Statement promises_to_check(Timestamp now, std::size_t limit) const;
     // Writes the state, value and times, if the row still has the state `expected`.
     [[nodiscard]] Statement change_state(const Promise& promise, ResultState expected) const;
     [[nodiscard]] Statement remove_step(const Promise& step) const; // but no later one of its name
-    [[nodiscard]] Statement leave_group(const Promise& member, Timestamp now) const;
+    [[nodiscard]] Statement leave_job_group(const Promise& member, Timestamp now) const;
 
     [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;
     [[nodiscard]] Statement parent_waits_of(const std::string& job) const;
-    [[nodiscard]] Statement active_waits_for(Names scopes) const;
-    [[nodiscard]] Statement waiting_for(Names scopes) const;   // selects the waiting jobs' ids
-    [[nodiscard]] Statement needed_scopes(Names scopes) const; // those that have a wait
+    [[nodiscard]] Statement active_waits_for(Names owners) const;
+    [[nodiscard]] Statement waiting_for(Names owners) const;   // selects the waiting jobs' ids
+    [[nodiscard]] Statement needed_owners(Names owners) const; // those that have a wait
     // Selects the version and job of active waits, in descending order from `version`.
     [[nodiscard]] Statement active_waits_from(std::int64_t version, std::size_t limit) const;
     // Newest first, so that a timeout does not queue behind the backlog of retention.
@@ -154,7 +155,7 @@ public:
 
     // These two change only the rows whose check_at is not after `now`.
     [[nodiscard]] Statement postpone_promises(
-        Names scopes, Timestamp now, Timestamp check_at) const;
+        Names owners, Timestamp now, Timestamp check_at) const;
     [[nodiscard]] Statement postpone_ended_waits(
         Names jobs, Timestamp now, Timestamp check_at) const;
     // These do nothing if the row has changed since it was read.

@@ -21,10 +21,10 @@ Statement first_rows_of(const WorkflowSql& w, const Sql& select, std::size_t lim
 
 Statement select_groups(
     const WorkflowSql& w, const std::string& after, bool only_open, std::size_t limit) {
-    std::string end(scope::group); // follows every text that starts with the prefix
+    std::string end(owner::job_group); // follows every text that starts with the prefix
     ++end.back();
     const Sql condition = conjunction(
-        {"scope > " + Sql::value(scope::of(scope::group, after)), "scope < " + Sql::value(end),
+        {"scope > " + Sql::value(owner::of(owner::job_group, after)), "scope < " + Sql::value(end),
          only_open ? has_result_state(ResultState::pending)
                    : "NOT (" + has_result_state(ResultState::deleted) + ")"});
     return first_rows_of(
@@ -49,7 +49,7 @@ Statement select_steps(
         "SELECT name, SUBSTR(value, 1, " + std::to_string(value_bytes) +
             "), value IS NOT NULL, changed_us, state, dead_letter FROM " +
             w.control().qualified(promises_table) +
-            where({"scope = " + Sql::value(scope::of(scope::steps, job)), w.in_table()}) +
+            where({"scope = " + Sql::value(owner::of(owner::steps, job)), w.in_table()}) +
             " ORDER BY ordinal DESC",
         limit);
 }

@@ -221,7 +221,7 @@ TEST_P(Shards, each_hashes_to_its_own_shard) {
                 .queue("queue")
                 .payload("payload")
                 .locked_until("locked_until")
-                .bucket("priority"),
+                .shard("priority"),
             database().url()),
         "started");
 }
@@ -447,7 +447,7 @@ TEST_P(Shards, schedules_enqueue_into_the_shard_of_their_key) {
 }
 
 TEST_P(Shards, one_that_cannot_be_written_holds_up_no_other) {
-    if (GetParam() == "citus") GTEST_SKIP() << "has no triggers; BucketsOnCitus locks a real shard";
+    if (GetParam() == "citus") GTEST_SKIP() << "has no triggers; ShardsOnCitus locks a real shard";
     session().run(
         "CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN IF COALESCE(NEW.bucket, OLD.bucket) = 1"
         " THEN PERFORM pg_advisory_xact_lock_shared(1); END IF; RETURN NULL; END$$;"

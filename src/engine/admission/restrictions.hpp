@@ -11,7 +11,7 @@
 namespace rowq::detail::admission {
 
 // How a scheduler may take and hold jobs. The defaults restrict nothing.
-struct Terms {
+struct Restrictions {
     enum class Prefetch : std::uint8_t {
         full,
         minimal, // just enough to keep the workers busy during a claim
@@ -28,7 +28,7 @@ struct Terms {
     bool chains_claims = true;    // a claim may share the round trip of a settlement
     bool settles_at_once = false; // other jobs wait for settlements, so do not gather them
 
-    bool operator==(const Terms&) const = default;
+    bool operator==(const Restrictions&) const = default;
 };
 
 // The jobs that a subscription must not claim at the moment. Null: none.

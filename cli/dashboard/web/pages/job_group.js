@@ -7,7 +7,7 @@ import { number } from '../format.js';
 import { graphCard, groupCounts, groupProgress } from '../workflow.js';
 
 export const load = ({ get, query }) =>
-    get('group', { name: query.get('name') ?? '' }).catch(nullIf('not_found'));
+    get('job-group', { name: query.get('name') ?? '' }).catch(nullIf('not_found'));
 
 export function render(group, { query, info }) {
     const title = h('span.name', `Group ${query.get('name') ?? ''}`);
@@ -15,7 +15,7 @@ export function render(group, { query, info }) {
         return [
             pageHeader(title),
             emptyState('There is no such group', 'A group expires a day after it is complete. ',
-                h('a', { href: 'groups' }, 'List all groups')),
+                h('a', { href: 'job-groups' }, 'List all groups')),
         ];
     }
     const tile = ([name, label]) =>
@@ -26,7 +26,7 @@ export function render(group, { query, info }) {
         h('div.tiles', groupCounts.map(tile)),
         card('Progress', groupProgress(group),
             group.state === 'open' &&
-                h('p.note', 'It completes only after ', h('code', 'rowq group close'), '.')),
+                h('p.note', 'It completes only after ', h('code', 'rowq job-group close'), '.')),
         graphCard(group),
     ];
 }

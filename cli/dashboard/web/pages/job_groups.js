@@ -7,13 +7,13 @@ import { number } from '../format.js';
 import { groupCounts, groupLink, groupProgress } from '../workflow.js';
 
 export const load = ({ get, query }) =>
-    get('groups', { after: query.get('after') }).catch((error) => {
+    get('job-groups', { after: query.get('after') }).catch((error) => {
         if (error.code !== 'schema') throw error;
         return { error };
     });
 
 const groupTable = (groups, info) =>
-    table('Groups', groups, ({ name }) => name, [
+    table('Job groups', groups, ({ name }) => name, [
         { title: 'Name', kind: 'lead', cell: groupLink },
         { title: 'State', cell: ({ state }) => stateBadge(state) },
         ...groupCounts.map(([name, title]) =>
@@ -23,13 +23,13 @@ const groupTable = (groups, info) =>
             { title: 'Actions', kind: 'row-actions', cell: (one) => cancelGroupButton(info, one) },
     ]);
 
-export function render({ groups, more, error }, { info }) {
-    if (error) return [pageHeader('Groups'), emptyState('Groups are unavailable', error.message)];
+export function render({ job_groups: groups, more, error }, { info }) {
+    if (error) return [pageHeader('Job groups'), emptyState('Job groups are unavailable', error.message)];
     return [
-        pageHeader('Groups'),
+        pageHeader('Job groups'),
         groups.length > 0
             ? groupTable(groups, info)
-            : emptyState('No job group', 'Start one with ', h('code', 'rowq push --group NAME'), '.'),
-        more && h('p', h('a', { href: url('groups', { after: groups.at(-1).name }) }, 'Next page')),
+            : emptyState('No job group', 'Start one with ', h('code', 'rowq push --job-group NAME'), '.'),
+        more && h('p', h('a', { href: url('job-groups', { after: groups.at(-1).name }) }, 'Next page')),
     ];
 }

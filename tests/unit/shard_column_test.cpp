@@ -74,11 +74,11 @@ std::string shard_refusals(
 }
 
 TEST(ShardChecks, only_unordered_leases_on_postgres_pass) {
-    const auto base = rowq::table("jobs").id("id").payload("payload").bucket("bucket");
+    const auto base = rowq::table("jobs").id("id").payload("payload").shard("bucket");
     const auto leased = base.locked_until("locked_until");
     EXPECT_EQ(shard_refusals(leased), "");
     EXPECT_EQ(
-        shard_refusals(leased, {}, detail::db::Kind::mysql), "a bucket column needs PostgreSQL");
+        shard_refusals(leased, {}, detail::db::Kind::mysql), "a shard column needs PostgreSQL");
     EXPECT_EQ(shard_refusals(base), "the row-lock strategy");
     EXPECT_EQ(shard_refusals(base.lock_key("{id}")), "the advisory strategy");
     const std::string ordered = "order across processes";

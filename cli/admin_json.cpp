@@ -44,7 +44,8 @@ json progress_json(const JobProgress& progress) {
 }
 
 json node_json(const WorkflowNode& node) {
-    const auto type = node.type == WorkflowNode::Type::job_group ? "job_group" : to_string(node.type);
+    const auto type =
+        node.type == WorkflowNode::Type::job_group ? "job_group" : to_string(node.type);
     json object{{"type", type}, {"name", node.name}, {"state", node.state}};
     put_text(object, "kind", node.kind);
     if (node.job_group) object["job_group"] = AdminJson::of(*node.job_group);

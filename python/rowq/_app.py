@@ -79,10 +79,10 @@ class App:
       A `Connector` replaces this and the next five arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
-    - `order`: the [order](../guides/python/queues.md#run-jobs-in-order) of all queues, with which a missing table is
-      created. Default: that of the table, or else none.
-    - `config`: a [configuration file](../guides/python/workers.md#the-configuration-file). Raises `ConfigError` if
-      it is invalid.
+    - `order`: the [order](../guides/python/queues.md#run-jobs-in-order) of all queues, with which a
+      missing table is created. Default: that of the table, or else none.
+    - `config`: a [configuration file](../guides/python/workers.md#the-configuration-file). Raises
+      `ConfigError` if it is invalid.
     - `options`: the [options of connections](options.md#connections), such as
       `pool_size`. They override the file.
     - `create_tables`: whether to create a missing table, with the control tables.
@@ -179,7 +179,7 @@ class App:
     def queue(
         self, name: str, *, priority: int = 0, weight: int = 1, **options: Unpack[QueueOptions]
     ) -> None:
-        """Declares a [queue](../guides/python/queues.md), which workers then serve even if no task names it.
+        """Declares a [queue](../guides/python/queues.md), which workers serve even without tasks.
 
         - `priority`: a queue gets a worker only while those with lower values have no due job.
         - `weight`: its share of the jobs among queues of equal priority, from 1 to 1,000,000.

@@ -168,7 +168,7 @@ class Delivery:
         self._job.log(text.encode(errors="replace").decode())
 
     def parents(self) -> list[JobResult[Any]]:
-        """Returns the results of the jobs in `after`, and then of the members of `after_job_group`."""
+        """Returns the results of the jobs in `after`, then of the members of `after_job_group`."""
         return read_results(_native.Call(self._job, 0, False, False, None).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:

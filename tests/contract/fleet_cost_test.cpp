@@ -88,6 +88,23 @@ TEST_P(FleetCostOnPostgres, of_a_job_is_one_claim_and_a_burst_still_reaches_ever
     gate.open();
 }
 
+TEST_P(FleetCostOnPostgres, leaves_a_connection_for_renewals_while_handlers_take_the_others) {
+    insert_range(session(), 1, 8);
+    Gate gate;
+    Broker worker(database().url(), options().pool_size(3));
+    worker
+        .subscribe(
+            jobs(), "q", [&](const std::string&, Tx& tx) { tx.run("SELECT 1"), gate.wait(); })
+        .workers(8)
+        .lease(2s);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    const auto later = session().one("SELECT max(locked_until) + interval '2 s' FROM jobs");
+    EXPECT_TRUE(eventually([&] { return count("locked_until > '" + later + "'") > 0; }));
+    gate.open();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+}
+
 TEST_P(FleetCostOnPostgres, is_awaited_while_the_server_is_full) {
     const auto role = session().one("SELECT current_database()");
     session().run(

@@ -119,6 +119,19 @@ TEST_P(Operating, cancel_interrupts_a_running_job_and_it_does_not_run_again) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(Operating, a_cancelled_job_is_done_if_its_handler_acks_anyway) {
+    add({.id = 1});
+    auto worker = broker();
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(count(), 0);
+}
+
 TEST_P(Operating, an_interrupted_job_does_not_move_to_a_process_that_reads_the_request_later) {
     add({.id = 1});
     const auto handler = [](const std::string&, const Delivery& delivery) {

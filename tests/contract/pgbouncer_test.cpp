@@ -98,6 +98,7 @@ TEST_P(BehindPgbouncer, jobs_run_once_and_settings_do_not_leak) {
         others.back()->run("BEGIN");
         EXPECT_EQ(others.back()->one("SHOW enable_sort"), "on");
         EXPECT_EQ(others.back()->one("SHOW plan_cache_mode"), "auto");
+        EXPECT_EQ(others.back()->number("SELECT count(*) FROM pg_prepared_statements"), 0);
     }
 }
 

@@ -176,6 +176,13 @@ TEST_P(RunHistory, may_be_missing) {
         [&] { session().run("ALTER TABLE elsewhere RENAME TO rowq_history"); });
 }
 
+TEST_P(RunHistory, is_not_needed_for_the_action_of_an_operator) {
+    const auto id = push("x");
+    session().run("ALTER TABLE rowq_history RENAME TO elsewhere");
+    EXPECT_EQ(admin->cancel(id), CancelResult::cancelled);
+    EXPECT_EQ(rows_of("rowq_jobs WHERE failed_at IS NOT NULL"), 1);
+}
+
 TEST_P(RunHistoryOnServers, may_be_locked) {
     const auto other = database().connect();
     expect_jobs_to_finish(

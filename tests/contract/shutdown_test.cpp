@@ -4,6 +4,7 @@
 #include <rowq/tx.hpp>
 
 #include <atomic>
+#include <optional>
 #include <span>
 #include <stdexcept>
 #include <string>
@@ -40,6 +41,23 @@ ROWQ_EVERY_CASE(InterruptedJob);
 
 TEST_P(InterruptedJob, that_outlasts_the_grace_period_is_released_in_place) {
     expect_released_in_place([&](const std::string&) { gate.wait(); }, 0ms);
+}
+
+TEST_P(InterruptedJob, is_awaited_by_the_destructor_of_its_broker) {
+    add({.id = 1});
+    std::atomic<bool> has_returned = false;
+    std::optional<Broker> worker(std::in_place, database().url(), options().grace(0ms));
+    worker->subscribe(jobs(), "q", [&](const std::string&) {
+        gate.wait();
+        std::this_thread::sleep_for(100ms); // a destructor that did not wait would now return
+        has_returned = true;
+    });
+    worker->start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    worker->stop();
+    gate.open();
+    worker.reset();
+    EXPECT_TRUE(has_returned);
 }
 
 TEST_P(InterruptedJob, that_throws_on_its_stop_token_is_released_in_place) {

@@ -116,6 +116,48 @@ TEST_P(DurableStepsOnLeases, do_not_start_after_a_takeover_that_no_renewal_has_s
     EXPECT_TRUE(reaches("slow stopped"));
 }
 
+class DurableStepsOnLocks : public DurableSteps {
+protected:
+    // The sessions that hold a row lock or an advisory lock.
+    const std::string holders =
+        "pg_stat_activity WHERE datname = current_database() AND (state = 'idle in transaction' OR"
+        " pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory'))";
+};
+ROWQ_CASES(DurableStepsOnLocks, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
+           }));
+
+TEST_P(DurableStepsOnLocks, do_not_start_after_the_connection_of_the_lock_has_closed) {
+    push("x");
+    work(
+        [&](Text, const Delivery& delivery) {
+            if (++runs > 1) return;
+            const Workflow flow(delivery);
+            slow_step(flow);
+            step(flow, "next");
+        },
+        1);
+    ASSERT_TRUE(reaches("slow"));
+    session().run("SELECT pg_terminate_backend(pid) FROM " + holders);
+    ASSERT_TRUE(eventually([&] { return rows(holders) == 0; }));
+    gate.open();
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "slow");
+}
+
+TEST_P(DurableStepsOnLocks, that_wait_hold_no_lock_and_no_transaction) {
+    push("x");
+    run([&](Flow flow) {
+        slow_step(flow);
+        flow.sleep("nap", 1h);
+    });
+    ASSERT_TRUE(reaches("slow"));
+    EXPECT_GT(rows(holders), 0);
+    gate.open();
+    ASSERT_TRUE(becomes(1, JobState::waiting));
+    EXPECT_TRUE(eventually([&] { return rows(holders) == 0; }));
+}
+
 // So many steps end at once that they share their statements.
 TEST_P(DurableStepsOnLeases, in_a_crowd_notice_each_cancel_takeover_and_earlier_value) {
     constexpr int jobs = 24;

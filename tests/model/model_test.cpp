@@ -183,7 +183,7 @@ private:
         job.pushed.end = now();
         job.id = std::get<std::int64_t>(result.id);
         job.result = result.outcome;
-        if (options.group) job_groups_.back().insert(job.id);
+        if (options.job_group) job_groups_.back().insert(job.id);
         if (options.after_job_group) client_.close_job_group(*options.after_job_group);
         constexpr std::array policies{" keep", " replace", " follow"};
         note(fmt::format(
@@ -218,13 +218,14 @@ private:
         job.delayed |= !job.parents.empty();
         job.dies_with_parents = random_.percent(50) && !job.parents.empty() && !is_unique;
         options.run_anyway = !job.parents.empty() && !job.dies_with_parents;
-        if (random_.percent(30) && !is_unique && !options.after_job_group) options.group = group;
+        if (random_.percent(30) && !is_unique && !options.after_job_group)
+            options.job_group = group;
         if (random_.percent(20) && !is_unique)
             options.expires = job.expires = 50ms + 1ms * random_.below(400);
         note(fmt::format(
             "job {} {} ids [{}], is in group [{}], expires in {} ms", job.number,
             job.dies_with_parents ? "needs" : "follows", fmt::join(job.parents, " "),
-            options.group.value_or(""), job.expires.value_or(0ms).count()));
+            options.job_group.value_or(""), job.expires.value_or(0ms).count()));
     }
 
     // Reads the stored promises, because a client would correct them by the jobs' rows.

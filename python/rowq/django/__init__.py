@@ -1,4 +1,7 @@
-"""A backend for Django's tasks. Add "rowq.django" to INSTALLED_APPS; see docs/guides/python/django.md."""
+"""A backend for Django's tasks. Add "rowq.django" to INSTALLED_APPS.
+
+See docs/guides/python/django.md.
+"""
 
 from ._app import get_app, options, schedule
 from ._backend import Backend

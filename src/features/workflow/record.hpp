@@ -19,9 +19,9 @@ struct StepName {
         signal_deadline = 'M',
         any_deadline = 'R',
         // A job that is done stays done, so these three are stored only if a job has failed.
-        jobs = 'a',    // for each failed job, the fields id, state, end and error
-        parents = 'f', // likewise
-        job_group = 'g',   // the fields cancelled, done and failed of JobGroupStatus
+        jobs = 'a',      // for each failed job, the fields id, state, end and error
+        parents = 'f',   // likewise
+        job_group = 'g', // the fields cancelled, done and failed of JobGroupStatus
         start = 'b', // none: the job has started or was redriven, so its deadline no longer applies
         progress = 'p', // the latest attempt, other than the first, that has finished a step
         cutoffs = 'c',  // see Branches::cutoffs()

@@ -1,5 +1,5 @@
 // The one declaration of each option. Its TOML key, its flags, its Python keyword and its line in
-// docs/reference/options.md follow from it. CONTRIBUTING.md says how to add one.
+// docs/reference/options.md follow from it. docs/recipes.md says how to add one.
 #include "operations/config/options.hpp"
 
 #include "operations/config/option_types.hpp"

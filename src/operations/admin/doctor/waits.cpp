@@ -204,7 +204,8 @@ private:
              awaited_.contains(owner) && is_older(node.changed_at, 10) ? Severity::warning
                                                                        : Severity::info,
              "all members of a job group have ended, but it cannot complete until it is closed",
-             {{"job group", node.shown.name}, {"idle for", rounded_duration(now_ - node.changed_at)}},
+             {{"job group", node.shown.name},
+              {"idle for", rounded_duration(now_ - node.changed_at)}},
              command("group close", node.shown.name)});
     }
 

@@ -218,6 +218,7 @@ check-static:
 	@tools/setup check
 	@tools/check-format
 	@tools/check-includes
+	@tools/check-guarantees
 	@tools/docs
 	@tests/package/subproject/run --plan
 	@tools/build quick all rowq_headers

@@ -34,6 +34,7 @@ int main() {
     rowq::Broker broker{support::url};
     rowq::Publisher<std::string>{broker, jobs}.push_many(std::vector<std::string>(1'000, "well"));
 
+    // begin: handler
     asio::io_context context;
     int answers = 0; // one thread runs all coroutines
     const auto handler = [&](const std::string& question) -> asio::awaitable<rowq::Outcome> {
@@ -50,5 +51,6 @@ int main() {
     broker.run(); // the context runs until the broker has stopped
     guard.reset();
     thread.join();
+    // end: handler
     support::expect(answers == 1'000, "each question was answered once");
 }

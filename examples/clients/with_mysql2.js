@@ -1,12 +1,14 @@
 // Signs up a user and enqueues two emails, in one MySQL or MariaDB transaction.
 import mysql from "mysql2/promise";
 
+// begin: enqueue
 async function enqueue(connection, queue, job, delaySeconds = 0) {
     await connection.execute(
         `INSERT INTO rowq_jobs (queue, payload, retry_after)
          VALUES (?, ?, UTC_TIMESTAMP(6) + INTERVAL ? SECOND)`,
         [queue, JSON.stringify(job), delaySeconds]);
 }
+// end: enqueue
 
 const email = process.argv[2];
 const connection = await mysql.createConnection(process.env.DATABASE_URL);

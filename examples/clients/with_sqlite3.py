@@ -5,11 +5,13 @@ import sqlite3
 import sys
 
 
+# begin: enqueue
 def enqueue(connection, queue, job, delay_seconds=0):
     connection.execute(
         "INSERT INTO rowq_jobs (queue, payload, retry_after)"
         " VALUES (?, ?, strftime('%Y-%m-%d %H:%M:%f000', 'now', ? || ' seconds'))",
         (queue, json.dumps(job), delay_seconds))
+# end: enqueue
 
 
 email = sys.argv[1]

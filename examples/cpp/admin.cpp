@@ -30,19 +30,26 @@ int main() {
     }
 
     rowq::Broker broker{support::url}; // need not be started
+    // begin: operate
     const rowq::Admin admin{broker, jobs};
 
-    rowq::JobQuery query{.filter = {.state = rowq::JobState::dead}, .payload_bytes = 100};
-    do {
-        const auto page = admin.list(query);
-        for (const auto& job : page.jobs)
-            std::cout << job.payload.value_or("") << ": " << job.last_error.value_or("") << '\n';
-        query.cursor = page.next_cursor;
-    } while (!query.cursor.empty());
+    const auto page = admin.list({.filter = {.state = rowq::JobState::dead}, .payload_bytes = 100});
+    for (const auto& job : page.jobs)
+        std::cout << job.payload.value_or("") << ": " << job.last_error.value_or("") << '\n';
+    // end: operate
+    support::expect(page.jobs.size() == 3, "three jobs are dead");
 
+    // begin: errors
     const auto outage = admin.error_groups({.search = "server down"}).front();
-    support::expect(admin.redrive({.fingerprint = outage.fingerprint}) == 2, "two jobs are due");
-    support::expect(admin.delete_all({.search = "nobody"}) == 1, "the third is deleted");
+    const auto affected = admin.list({.filter = {.fingerprint = outage.fingerprint}});
+    // end: errors
+    support::expect(affected.jobs.size() == 2, "two of them have the same cause");
+
+    // begin: operate
+    const auto redriven = admin.redrive({.search = "server down"});
+    const auto deleted = admin.delete_all({.state = rowq::JobState::dead, .search = "nobody"});
+    // end: operate
+    support::expect(redriven == 2 && deleted == 1, "two jobs are due, and the third is deleted");
 
     const auto mail = admin.stats().queues.front();
     support::expect(mail.due.value == 2 && mail.dead.value == 0, "no job is dead");

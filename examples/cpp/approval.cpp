@@ -7,6 +7,7 @@
 
 using namespace std::chrono_literals;
 
+// begin: handler
 std::string pay(const std::string& expense, const rowq::Delivery& delivery) {
     const rowq::Workflow flow{delivery};
     flow.step("ask", [&](rowq::Tx& tx) { tx.run("INSERT INTO requests VALUES (?)", expense); });
@@ -18,21 +19,26 @@ std::string pay(const std::string& expense, const rowq::Delivery& delivery) {
     const auto receipt = flow.step("pay", [&] { return "receipt for " + expense; });
     return receipt + ", approved by " + *approver;
 }
+// end: handler
 
 int main() {
     rowq::TestDatabase database;
     database.run("CREATE TABLE requests (expense TEXT)");
     rowq::TestBroker broker{database};
     const auto jobs = rowq::create_standard_table(broker);
+    // begin: handler
     broker.subscribe(jobs, "expenses", pay);
+    // end: handler
 
     rowq::Publisher<std::string> expenses{broker, jobs, "expenses"};
     const auto train = expenses.push("train", {.keep_result = 240h});
     const auto yacht = expenses.push("yacht", {.keep_result = 240h});
     broker.wait_until_quiet(); // both wait, and hold no worker
 
+    // begin: approve
     const rowq::WorkflowClient client{broker, jobs};
     client.send_event("approved:train", "ada");
+    // end: approve
     broker.wait_until_quiet();
     broker.advance(73h);
     broker.wait_until_quiet();

@@ -1,10 +1,9 @@
-// A batch handler sends up to a hundred documents to a search index in one call.
+// A batch handler sends up to a hundred documents to a search index in one call. Another archives
+// its jobs in the transaction that acks them.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
 
-#include <algorithm>
-#include <chrono>
 #include <span>
 #include <vector>
 
@@ -17,32 +16,34 @@ constexpr auto jobs = rowq::table("jobs")
 int main() {
     support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL,"
                  " locked_until TEXT, payload TEXT NOT NULL);"
-                 "CREATE INDEX jobs_claim ON jobs (queue, id)");
+                 "CREATE INDEX jobs_claim ON jobs (queue, id);"
+                 "CREATE TABLE archive (event TEXT)");
 
-    std::size_t indexed = 0;
-    std::size_t calls = 0;
+    std::vector<std::size_t> calls;
+    const auto add_to_index = [&](std::span<const std::string> documents) {
+        calls.push_back(documents.size());
+    };
     rowq::Broker broker{support::url};
-    broker
-        .subscribe(
-            jobs, "documents",
-            [&](std::span<const std::string> documents) {
-                ++calls;
-                std::vector<rowq::Outcome> outcomes;
-                for (const auto& document : documents) // one outcome per job, in order
-                    outcomes.push_back(document.empty() ? rowq::drop() : rowq::ack());
-                indexed += static_cast<std::size_t>(
-                    std::count(outcomes.begin(), outcomes.end(), rowq::ack()));
-                return outcomes;
-            })
-        .batch(100)
-        .batch_wait(std::chrono::milliseconds(50))
-        .drain();
+    // begin: batch
+    rowq::Publisher<std::string> publisher{broker, jobs, "documents"};
+    publisher.push_many(std::vector<std::string>(250, "Once upon a time"));
 
-    std::vector<std::string> documents(250, "Once upon a time");
-    documents[7].clear();
-    rowq::Publisher<std::string>{broker, jobs, "documents"}.push_many(documents);
+    const auto handler = [&](std::span<const std::string> documents) {
+        add_to_index(documents); // one request; returning acks all these jobs
+    };
+    broker.subscribe(jobs, "documents", handler).batch(100).drain();
+    // end: batch
+
+    // begin: transaction
+    const auto archive = [](std::span<const std::string> events, rowq::Tx& tx) {
+        for (const auto& event : events) tx.run("INSERT INTO archive VALUES ($1)", event);
+    };
+    broker.subscribe(jobs, "events", archive).drain();
+    // end: transaction
+    rowq::Publisher<std::string>{broker, jobs, "events"}.push_many({"order", "pay", "ship"});
     broker.run();
 
-    support::expect(indexed == 249, "every document with a text was indexed");
-    support::expect(calls == 3, "the handler was called three times");
+    const std::vector<std::size_t> expected{100, 100, 50};
+    support::expect(calls == expected, "the handler was called three times");
+    support::expect(support::sql("SELECT count(*) FROM archive") == "3", "each event is archived");
 }

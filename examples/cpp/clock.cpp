@@ -19,7 +19,7 @@ private:
     std::atomic<std::int64_t> now_ = 1'000'000'000'000'000; // some day in September 2001
 };
 
-// retry_after is not `generated`, so the publisher sets it from the broker's clock.
+// The column `due` is not `generated`, so the publisher sets it from the broker's clock.
 constexpr auto jobs =
     rowq::table("jobs").id("id", rowq::generated).due_at("due").payload("payload");
 

@@ -5,6 +5,7 @@
 
 #include <string>
 
+// begin: invoices
 struct Invoice { // a result row of the fetch statement below
     std::int64_t id = 0;
     std::string customer;
@@ -15,6 +16,7 @@ constexpr auto invoices = rowq::table<Invoice>("invoices")
                               .id("id", &Invoice::id)
                               .column("customer", &Invoice::customer)
                               .column("cents", &Invoice::cents);
+// end: invoices
 
 int main() {
     support::sql("CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT);"
@@ -29,13 +31,12 @@ int main() {
         connection.run("PRAGMA temp_store = MEMORY"); // the claim query below sorts
     };
     rowq::Broker broker{support::url, rowq::BrokerOptions().on_connect(set_up)};
-    broker
-        .subscribe(
-            invoices,
-            [&](const Invoice& invoice) {
-                std::cout << invoice.customer << " owes " << invoice.cents << " cents\n";
-                sent += invoice.cents;
-            })
+    const auto send_invoice = [&](const Invoice& invoice) {
+        std::cout << invoice.customer << " owes " << invoice.cents << " cents\n";
+        sent += invoice.cents;
+    };
+    // begin: invoices
+    broker.subscribe(invoices, send_invoice)
         .sql({
             .where = "status = 'new'",
             .claim = "SELECT i.id FROM {due_jobs} i JOIN customers c ON c.id = i.customer_id"
@@ -45,6 +46,7 @@ int main() {
             .ack = "UPDATE invoices SET status = 'sent' WHERE id = {id}",
         })
         .drain();
+    // end: invoices
     broker.run();
     support::expect(sent == 1304, "both invoices were sent");
     support::expect(

@@ -23,6 +23,7 @@ int main() {
     std::atomic<int> settled = 0;
 
     rowq::Broker broker{support::url};
+    // begin: keep
     broker
         .subscribe(
             jobs,
@@ -33,6 +34,7 @@ int main() {
             })
         .workers(3) // a job is in flight until it is settled
         .drain();
+    // end: keep
 
     // Settles three jobs at a time. It must finish before the broker is destroyed.
     std::jthread finisher([&](const std::stop_token& stop) {
@@ -43,10 +45,12 @@ int main() {
                 if (!arrived.wait(lock, stop, [&] { return waiting.size() >= 3; })) return;
                 three.swap(waiting);
             }
+            // begin: settle
             for (auto& delivery : three) {
                 delivery.settle(rowq::ack()); // waits for the commit; throws on failure
                 ++settled;
             }
+            // end: settle
         }
     });
 

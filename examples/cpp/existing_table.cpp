@@ -4,6 +4,7 @@
 #include <rowq/adopt.hpp>
 #include <rowq/rowq.hpp>
 
+// begin: worker
 constexpr auto tasks =
     rowq::table("task_queue")
         .id("id", rowq::generated)
@@ -14,6 +15,7 @@ constexpr auto tasks =
         .attempt("tries", rowq::from_zero)
         .last_error("error")
         .payload("payload");
+// end: worker
 
 int main() {
     support::sql("CREATE TABLE task_queue (id INTEGER PRIMARY KEY, status TEXT, payload TEXT,"
@@ -24,10 +26,12 @@ int main() {
     const auto handler = [](const std::string& payload) {
         if (payload == "bad") throw std::runtime_error("cannot do that");
     };
-    broker.subscribe(tasks, handler).max_attempts(2).drain();
     rowq::Publisher<std::string>{broker, tasks}.push_many({"good", "bad"});
     support::expect(rowq::preview_table(broker, tasks).now.count == 2, "both jobs would run");
+    // begin: worker
+    broker.subscribe(tasks, handler).max_attempts(2).drain();
     broker.run();
+    // end: worker
 
     support::expect(
         support::sql("SELECT payload FROM task_queue WHERE status = 'done'") == "good",

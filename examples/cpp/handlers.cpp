@@ -8,50 +8,57 @@
 
 using namespace std::chrono_literals;
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .due_at("retry_after")
-                          .attempt("attempt", rowq::generated)
-                          .failed_at("failed_at")
-                          .last_error("last_error")
-                          .payload("payload");
-
+// begin: middleware
 class LogCalls final : public rowq::Middleware {
 public:
     void handle(rowq::HandleCall& call, const Next& next) override {
-        std::cout << "job " << rowq::to_string(call.jobs[0].id) << " starts\n";
+        const auto id = rowq::to_string(call.jobs[0].id);
+        std::cout << "job " + id + " starts\n";
         next(); // the handler's exception, if any, passes through here
-        std::cout << "  outcome: " << rowq::to_string(call.jobs[0].outcome->kind()) << '\n';
+        std::cout << "job " + id + " has returned\n";
     }
 };
+// end: middleware
+
+bool export_next_page() { // never reaches the last page
+    std::this_thread::sleep_for(5ms);
+    return true;
+}
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, retry_after TEXT NOT NULL,"
-                 " attempt INTEGER NOT NULL DEFAULT 1, failed_at TEXT, last_error TEXT,"
-                 " payload TEXT NOT NULL)");
+    std::atomic<int> calls = 0;
+    const auto call_api = [&] { return ++calls > 3; }; // is rate limited three times
 
-    std::atomic<int> rate_limited = 3;
+    // begin: middleware
     rowq::Broker broker{
-        support::url, rowq::BrokerOptions{}.middleware(std::make_shared<LogCalls>())};
-    broker
-        .subscribe(
-            jobs,
-            [&](const std::string& payload, const rowq::Delivery& delivery) {
-                if (payload == "call the API")
-                    return rate_limited-- > 0 ? rowq::snooze(10ms) : rowq::ack();
-                while (!delivery.stop_token().stop_requested()) std::this_thread::sleep_for(5ms);
-                return rowq::retry(); // after a timeout, this fails the attempt
-            })
-        .timeout(200ms)
-        .max_attempts(1)
-        .poll_interval(20ms)
-        .drain();
+        "sqlite:example.db", rowq::BrokerOptions{}.middleware(std::make_shared<LogCalls>())};
+    // end: middleware
+    const auto jobs = rowq::create_standard_table(broker);
 
-    rowq::Publisher<std::string>{broker, jobs}.push_many({"call the API", "never ends"});
+    // begin: timeout
+    const auto export_all = [](const std::string&, const rowq::Delivery& delivery) {
+        while (export_next_page()) {
+            if (delivery.stop_token().stop_requested()) return rowq::retry(); // gives up
+        }
+        return rowq::ack();
+    };
+    broker.subscribe(jobs, "exports", export_all).timeout(200ms).max_attempts(1).drain();
+    // end: timeout
+
+    // begin: snooze
+    const auto sync = [&](const std::string&) {
+        return call_api() ? rowq::ack() : rowq::snooze(10ms);
+    };
+    broker.subscribe(jobs, "syncs", sync).max_attempts(1).poll_interval(20ms).drain();
+    // end: snooze
+
+    rowq::Publisher<std::string>{broker, jobs, "exports"}.push("orders");
+    rowq::Publisher<std::string>{broker, jobs, "syncs"}.push("contacts");
     broker.run();
 
-    support::expect(support::sql("SELECT count(*) FROM jobs") == "1", "snoozing used no attempt");
+    support::expect(calls == 4, "snoozing used no attempt");
+    const auto errors = support::sql("SELECT errors FROM rowq_jobs WHERE failed_at IS NOT NULL");
     support::expect(
-        support::sql("SELECT last_error FROM jobs").starts_with("timed out after 200 ms"),
-        "the other job is dead, and its row says why");
+        errors.find("timed out after 200 ms") != std::string::npos,
+        "the export is dead, and its row says why");
 }

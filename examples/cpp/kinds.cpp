@@ -1,4 +1,4 @@
-// Runs three kinds of jobs from one queue, each with its own type and retry policy.
+// Runs two kinds of jobs from one queue, each with its own policy, and leaves an unknown kind.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -15,6 +15,7 @@ int main() {
     const auto jobs = rowq::create_standard_table(broker);
 
     std::string log;
+    // begin: kinds
     rowq::Kinds kinds;
     kinds.add("email", [&](const Email& email) { log += "mailed " + email.to + ", "; })
         .max_attempts(8)
@@ -22,13 +23,16 @@ int main() {
     kinds.add("thumbnail", [&](const std::string& file) { log += "resized " + file + ", "; })
         .alias("resize") // its former name
         .timeout(30s);
-    kinds.add("invoice", [&](int order) { log += "billed " + std::to_string(order); });
     broker.subscribe(jobs, "default", kinds).drain();
 
     rowq::Publisher<Email>{broker, jobs, "default"}.push({"ada"}, {.kind = "email"});
     rowq::Publisher<std::string>{broker, jobs, "default"}.push("a.png", {.kind = "resize"});
-    rowq::Publisher<int>{broker, jobs, "default"}.push(7, {.kind = "invoice"});
+    rowq::Publisher<int>{broker, jobs, "default"}.push(7, {.kind = "invoice"}); // no handler
     broker.run();
+    // end: kinds
 
-    support::expect(log == "mailed ada, resized a.png, billed 7", "each job reached its handler");
+    support::expect(log == "mailed ada, resized a.png, ", "each job reached its handler");
+    support::expect(
+        support::sql("SELECT kind FROM rowq_jobs WHERE failed_at IS NULL") == "invoice",
+        "the job of the unknown kind is still queued");
 }

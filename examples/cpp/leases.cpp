@@ -8,42 +8,43 @@
 
 using namespace std::chrono_literals;
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .attempt("attempt", rowq::generated)
-                          .locked_until("locked_until") // selects the lease strategy
-                          .payload("payload");
+std::atomic<int> last_page = 0;
 
-std::string lease_end() { return support::sql("SELECT locked_until FROM jobs"); }
+std::string lease_end() { return support::sql("SELECT locked_until FROM rowq_jobs"); }
+
+// Stands in for slow work: the first page takes until the lease has been renewed.
+void write_page(int page) {
+    if (page == 1) {
+        const std::string first = lease_end();
+        const auto deadline = std::chrono::steady_clock::now() + 60s;
+        while (lease_end() == first && std::chrono::steady_clock::now() < deadline)
+            std::this_thread::sleep_for(20ms);
+        support::expect(lease_end() > first, "the lease was renewed while the handler ran");
+    }
+    last_page = page;
+}
+
+// begin: export
+rowq::Outcome export_report(int pages, const rowq::Delivery& delivery) {
+    for (int page = 1; page <= pages; ++page) {
+        if (delivery.stop_token().stop_requested()) return rowq::retry();
+        write_page(page);
+    }
+    return rowq::ack();
+}
+// end: export
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, attempt INTEGER NOT NULL DEFAULT 1,"
-                 " locked_until TEXT, payload TEXT NOT NULL)");
-
-    std::atomic<int> runs = 0;
-    std::atomic<bool> renewed = false;
     rowq::Broker broker{support::url};
-    broker
-        .subscribe(
-            jobs,
-            [&](const std::string&, const rowq::Delivery& delivery) {
-                ++runs;
-                const std::string first = lease_end();
-                // The stop token is triggered by shutdown or by losing the lease.
-                while (lease_end() == first && !delivery.stop_token().stop_requested())
-                    std::this_thread::sleep_for(20ms);
-                renewed = lease_end() > first;
-                // If the lease were lost, this ack would fail and change nothing.
-                return rowq::ack();
-            })
-        .lease(1s) // the minimum; the default is 30 s
-        .drain();
+    const auto jobs = rowq::create_standard_table(broker);
+    // begin: export
+    auto subscription = broker.subscribe(jobs, "exports", export_report).lease(10s);
+    // end: export
+    subscription.lease(1s).drain(); // the minimum, so that the example ends soon
 
-    rowq::Publisher<std::string> publisher{broker, jobs};
-    publisher.push("long work");
+    rowq::Publisher<int>{broker, jobs, "exports"}.push(3);
     broker.run();
 
-    support::expect(renewed, "the lease was renewed while the handler ran");
-    support::expect(runs == 1, "the job ran once");
-    support::expect(support::sql("SELECT count(*) FROM jobs") == "0", "the job is done");
+    support::expect(last_page == 3, "all pages were written");
+    support::expect(support::sql("SELECT count(*) FROM rowq_jobs") == "0", "the job is done");
 }

@@ -10,11 +10,14 @@ int main() {
     const auto jobs = rowq::create_standard_table(broker);
     rowq::Publisher<std::string> publisher{broker, jobs, "reports"};
     publisher.push("daily");
+    std::string seen;
+
+    // begin: run
     const rowq::Id yearly = publisher.push("yearly", {.delay = 24h});
 
-    std::string seen;
     broker.subscribe(jobs, "reports", [&](const std::string& report) { seen += report; });
     const auto outcome = broker.run_job(yearly, rowq::WaitPolicy::nowait);
+    // end: run
 
     support::expect(outcome == rowq::ack() && seen == "yearly", "only that job ran");
 }

@@ -20,17 +20,23 @@ int main() {
 
     std::string sent;
     bool is_down = true;
+    const auto send = [&](const std::string& event) {
+        if (event == "ship" && std::exchange(is_down, false)) return false;
+        sent += event + " ";
+        return true;
+    };
+    rowq::Broker broker{support::url};
+    // begin: handler
     const auto forward = [&](std::span<const std::string> batch) {
         std::vector<rowq::Outcome> outcomes;
         for (const auto& event : batch) {
-            if (event == "ship" && std::exchange(is_down, false)) break; // the rest runs again
-            sent += event + " ";
+            if (!send(event)) break; // this job and the rest run again
             outcomes.push_back(rowq::ack());
         }
         return outcomes;
     };
-    rowq::Broker broker{support::url};
     broker.subscribe(events, "ada", forward).batch(100).drain();
+    // end: handler
 
     rowq::Publisher<std::string> publisher{broker, events, "ada"};
     publisher.push_many({"order", "pay", "ship", "return"});

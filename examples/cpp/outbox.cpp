@@ -1,4 +1,4 @@
-// Commits a job and application data in one transaction on the application's own connection.
+// Pushes jobs, and commits one with application data on the application's own connection.
 #include "support/example_db.hpp"
 
 #include <rowq/native/sqlite.hpp>
@@ -6,41 +6,43 @@
 
 #include <string>
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::uuid)
-                          .order_by("position")
-                          .queue("queue")
-                          .header_column("type")
-                          .payload("payload");
+using namespace std::chrono_literals;
+
+bool execute(sqlite3* db, const char* sql) {
+    return sqlite3_exec(db, sql, nullptr, nullptr, nullptr) == SQLITE_OK;
+}
 
 int main() {
-    support::sql(
-        "CREATE TABLE jobs (position INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE,"
-        " queue TEXT NOT NULL, type TEXT NOT NULL, tenant INTEGER NOT NULL, payload TEXT NOT NULL);"
-        "CREATE INDEX jobs_claim ON jobs (queue, position, id);"
-        "CREATE TABLE users (name TEXT PRIMARY KEY)");
-    rowq::Broker broker{support::url};
-    rowq::Publisher<std::string> welcome{broker, jobs, "welcome"};
+    // begin: push
+    rowq::Broker broker{"sqlite:example.db"};
+    const auto jobs = rowq::create_standard_table(broker);
+    rowq::Publisher<std::string> emails{broker, jobs, "emails"};
 
-    sqlite3* db = nullptr; // the application's own connection
+    emails.push("welcome ada");
+    emails.push("tips ada", {.delay = 24h, .priority = 3});
+    emails.push_many({"news bob", "news cy"}); // both or neither
+    // end: push
+    support::expect(support::sql("SELECT count(*) FROM rowq_jobs") == "4", "there are four jobs");
+    const auto delayed = support::sql("SELECT payload FROM rowq_jobs WHERE priority = 3"
+                                      " AND retry_after > datetime('now', '+23 hours')");
+    support::expect(delayed == "tips ada", "the tips are due tomorrow");
+
+    support::sql("CREATE TABLE users (name TEXT PRIMARY KEY)");
+    sqlite3* db = nullptr;
     support::expect(sqlite3_open("example.db", &db) == SQLITE_OK, "the database is open");
     sqlite3_busy_timeout(db, 10'000);
-    const auto sign_up = [&](const std::string& name, const char* end) {
-        const std::string insert = "INSERT INTO users VALUES ('" + name + "')";
-        sqlite3_exec(db, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
-        sqlite3_exec(db, insert.c_str(), nullptr, nullptr, nullptr);
-        welcome.push(db, name, {.headers = R"({"type":"SignedUp"})", .columns = {{"tenant", 7}}});
-        sqlite3_exec(db, end, nullptr, nullptr, nullptr);
+    // begin: transaction
+    const auto sign_up = [&] {
+        execute(db, "BEGIN IMMEDIATE");
+        emails.push(db, "welcome dee");
+        const bool is_new = execute(db, "INSERT INTO users VALUES ('dee')");
+        execute(db, is_new ? "COMMIT" : "ROLLBACK");
     };
-    sign_up("ada", "COMMIT");
-    sign_up("bob", "ROLLBACK"); // discards both the user and the job
+    sign_up();
+    sign_up(); // the name is taken, and the rollback also discards the job
+    // end: transaction
     sqlite3_close(db);
-
-    std::string greeted;
-    const auto greet = [&](const std::string& name, const rowq::Delivery& delivery) {
-        greeted += name + delivery.headers();
-    };
-    broker.subscribe(jobs, "welcome", greet).drain();
-    broker.run();
-    support::expect(greeted == R"(ada{"type":"SignedUp"})", "only the committed job ran");
+    support::expect(
+        support::sql("SELECT count(*) FROM rowq_jobs WHERE payload = 'welcome dee'") == "1",
+        "only the committed job exists");
 }

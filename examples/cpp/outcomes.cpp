@@ -1,64 +1,59 @@
-// The outcomes that a handler can return, and what happens when it throws.
+// A failing job is retried until it is dead, and runs again after a redrive.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
+#include <rowq/testing.hpp>
 
 #include <atomic>
 #include <stdexcept>
 
 using namespace std::chrono_literals;
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .queue("queue")
-                          .due_at("due", rowq::generated)
-                          .attempt("attempt", rowq::generated)
-                          .failed_at("failed_at")
-                          .errors("errors")
-                          .payload("payload");
+std::atomic<bool> server_is_down = true;
+std::atomic<int> tries = 0;
+
+void deliver(const std::string& /*address*/) {
+    ++tries;
+    if (server_is_down) throw std::runtime_error("mail server unavailable");
+}
+
+// begin: handler
+void send_email(const std::string& address) {
+    if (address.find('@') == std::string::npos) // no retry can help
+        throw rowq::JobFailure("invalid address", rowq::dead_letter());
+    deliver(address); // throws while the mail server is down
+}
+// end: handler
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL,"
-                 " due TEXT NOT NULL DEFAULT '2000-01-01 00:00:00.000000',"
-                 " attempt INTEGER NOT NULL DEFAULT 1, payload TEXT NOT NULL,"
-                 " failed_at TEXT, errors TEXT);"
-                 "CREATE INDEX jobs_claim ON jobs (queue, due, id) WHERE failed_at IS NULL");
+    rowq::TestDatabase database;
+    rowq::TestBroker broker{database};
+    const auto jobs = rowq::create_standard_table(broker);
+    // begin: handler
+    broker.subscribe(jobs, "emails", send_email).max_attempts(3).backoff(1min, 1h);
+    // end: handler
 
-    std::atomic<int> runs = 0;
-    rowq::Broker broker{support::url};
-    broker
-        .subscribe(
-            jobs, "mail",
-            [&](const std::string& payload, const rowq::Delivery& delivery) {
-                ++runs;
-                if (payload == "duplicate") return rowq::drop();
-                if (payload == "hopeless") return rowq::dead_letter();
-                if (payload == "throttled" && delivery.attempt() == 1)
-                    return rowq::retry_after(100ms);
-                if (payload == "flaky" && delivery.attempt() == 1) return rowq::retry();
-                if (payload == "broken") throw std::runtime_error("mail server unavailable");
-                return rowq::ack();
-            })
-        .max_attempts(3)      // "broken" is tried three times, and is then dead
-        .backoff(10ms, 100ms) // the delays after an exception
-        .poll_interval(20ms)
-        .drain();
+    rowq::Publisher<std::string>{broker, jobs, "emails"}.push_many({"ada@example.org", "nobody"});
+    for (int hour = 0; hour < 4; ++hour) {
+        broker.wait_until_quiet();
+        broker.advance(1h);
+    }
+    support::expect(tries == 3, "the valid address was tried three times");
+    server_is_down = false;
 
-    rowq::Publisher<std::string> publisher{broker, jobs, "mail"};
-    publisher.push_many({"fine", "duplicate", "hopeless", "throttled", "flaky", "broken"});
-    broker.run();
+    // begin: redrive
+    const rowq::Admin admin{broker, jobs};
+    const auto dead = admin.list({.filter = {.state = rowq::JobState::dead}});
+    for (const auto& job : dead.jobs) std::cout << job.last_error.value_or("") << '\n';
 
-    support::expect(runs == 10, "1 + 1 + 1 + 2 + 2 + 3 runs");
+    admin.redrive({.search = "unavailable"}); // only the jobs with this text in their error
+    // end: redrive
+    broker.wait_until_quiet();
+
+    support::expect(dead.jobs.size() == 2, "both jobs were dead");
+    support::expect(tries == 4, "the redriven job has run again");
+    const auto left = admin.list({.filter = {.state = rowq::JobState::dead}}).jobs;
     support::expect(
-        support::sql("SELECT group_concat(payload) FROM"
-                     " (SELECT payload FROM jobs WHERE failed_at IS NOT NULL ORDER BY payload)") ==
-            "broken,hopeless",
-        "only these two are dead");
-    support::expect(
-        support::sql("SELECT json_extract(errors, '$[2].message') FROM jobs"
-                     " WHERE payload = 'broken'") == "mail server unavailable",
-        "the third failure is recorded too");
-    support::expect(
-        support::sql("SELECT count(*) FROM jobs WHERE failed_at IS NULL") == "0",
-        "the others are done");
+        left.size() == 1 && left.front().attempt == 1, "the other has died in its first attempt");
+    broker.stop();
 }

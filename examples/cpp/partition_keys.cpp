@@ -1,43 +1,39 @@
-// Partition keys: one shared queue in which each customer's events run in order.
+// Order by key: each customer's events run in order, also when one of them has to be retried.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
 
 #include <map>
 
-constexpr auto events = rowq::table("events")
-                            .id("id", rowq::generated)
-                            .partition_key("customer")
-                            .locked_until("locked_until")
-                            .payload("event");
+using namespace std::chrono_literals;
+
+// A customer's jobs never run concurrently, so these strings need no mutex.
+std::map<std::string, std::string> seen{{"ada", ""}, {"grace", ""}};
+
+void apply_event(const std::string& event, const rowq::Delivery& delivery) {
+    const std::string customer{delivery.partition_key().value()};
+    seen.at(customer) += event + " ";
+    if (customer == "ada" && event == "pay" && delivery.attempt() == 1)
+        throw std::runtime_error("the bank is down");
+}
 
 int main() {
-    support::sql("CREATE TABLE events (id INTEGER PRIMARY KEY, customer TEXT NOT NULL,"
-                 " locked_until TEXT, event TEXT NOT NULL);"
-                 "CREATE INDEX events_by_key ON events (customer, id);"
-                 "CREATE INDEX events_key_in_flight ON events (customer, locked_until)"
-                 " WHERE locked_until IS NOT NULL");
-
-    // A customer's jobs never run concurrently, so these strings need no mutex.
-    std::map<std::string, std::string> seen{{"ada", ""}, {"grace", ""}, {"alan", ""}};
     rowq::Broker broker{support::url};
-    broker
-        .subscribe(
-            events,
-            [&](const std::string& event, const rowq::Delivery& delivery) {
-                seen.at(delivery.partition_key().value()) += event + " ";
-            })
-        .workers(4)
-        .order(rowq::Ordering::key_relaxed)
-        .drain();
+    // begin: order
+    const auto events =
+        rowq::create_standard_table(broker, {.name = "events", .order = rowq::Ordering::key});
 
-    rowq::Publisher<std::string> publisher{broker, events};
+    rowq::Publisher<std::string> publisher{broker, events, "default"};
     for (const char* event : {"order", "pay", "ship"}) {
-        for (const auto& [customer, text] : seen)
-            publisher.push(event, {.partition_key = customer});
+        publisher.push(event, {.partition_key = "ada"});
+        publisher.push(event, {.partition_key = "grace"});
     }
+
+    auto subscription = broker.subscribe(events, "default", apply_event).workers(4);
+    // end: order
+    subscription.backoff(50ms, 50ms).poll_interval(20ms).drain();
     broker.run();
 
-    for (const auto& [customer, text] : seen)
-        support::expect(text == "order pay ship ", "the events of " + customer + " ran in order");
+    support::expect(seen["ada"] == "order pay pay ship ", "ship waited for the retry of pay");
+    support::expect(seen["grace"] == "order pay ship ", "the other customer's events are in order");
 }

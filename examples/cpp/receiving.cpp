@@ -16,6 +16,7 @@ int main() {
     rowq::Broker broker{support::url};
     rowq::Publisher<std::string>{broker, jobs}.push_many({"a", "b", "c"});
 
+    // begin: loop
     rowq::Receiver<std::string> receiver{broker, jobs};
     receiver.options().max_in_flight(100).drain();
     broker.start();
@@ -29,5 +30,6 @@ int main() {
             delivery.settle_async(rowq::ack());
         }
     }
+    // end: loop
     support::expect(seen == "abc", "every job was received");
 }

@@ -21,7 +21,9 @@ int main() {
                  " (2, 'dead', NULL, datetime('now', '-10 days'))");
 
     rowq::Broker broker{support::url};
+    // begin: keep
     broker.subscribe(jobs, [](const std::string&) {}).keep_done(days(7)).keep_dead(days(30));
+    // end: keep
     broker.start();
 
     while (support::sql("SELECT count(*) FROM jobs") == "2") std::this_thread::sleep_for(50ms);

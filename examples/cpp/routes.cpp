@@ -23,8 +23,10 @@ int main() {
                  "CREATE TABLE events (id INTEGER PRIMARY KEY, name TEXT, payload TEXT);"
                  "CREATE TABLE refunds (id INTEGER PRIMARY KEY, cents INTEGER)");
 
+    // begin: routes
     rowq::Routes routes;
     routes.add("welcome", mails).add_prefix("order.", events).add("refund", refunds);
+    // end: routes
 
     rowq::Broker broker{support::url};
     const auto publish = [&](std::string_view name, const std::string& text) {
@@ -38,7 +40,9 @@ int main() {
         std::cout << error.what() << '\n';
     }
 
+    // begin: routes
     rowq::Publisher<Refund>{broker, routes.find("refund")}.push({.cents = 250});
+    // end: routes
     int refunded = 0;
     broker.subscribe(routes.find("refund"), [&](const Refund& row) { refunded = row.cents; })
         .drain();

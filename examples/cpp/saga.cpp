@@ -16,6 +16,7 @@ void call(const std::string& action, const std::string& order) {
     if (order == "no " + action) throw std::runtime_error(action + " has failed");
 }
 
+// begin: saga
 std::string fulfil(const std::string& order, const rowq::Delivery& delivery) {
     const rowq::Workflow flow{delivery};
     std::vector<std::string> undo;
@@ -33,6 +34,7 @@ std::string fulfil(const std::string& order, const rowq::Delivery& delivery) {
         return failure.what();
     }
 }
+// end: saga
 
 int main() {
     rowq::TestDatabase database;

@@ -1,4 +1,4 @@
-// Enqueues a job every second and another every night, and stops after two jobs.
+// Enqueues a job every second and another every night, and stops after the first job.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -7,27 +7,38 @@
 
 using namespace std::chrono_literals;
 
-constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).headers("headers").payload("payload");
-
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, headers TEXT, payload TEXT)");
     rowq::Broker broker{support::url};
-    rowq::migrate(broker); // schedules are stored in a control table
+    const auto jobs = rowq::create_standard_table(broker);
 
+    // begin: declare
     broker.schedule(
-        jobs,
-        {.name = "report", .cron = "30 2 * * *", .time_zone = "Europe/Berlin", .payload = "pdf"});
+        jobs, {.name = "nightly",
+               .cron = "30 2 * * *",
+               .time_zone = "Europe/Berlin",
+               .queue = "default",
+               .payload = "report"});
     broker.schedule(
-        jobs, {.name = "poll", .every = 1s, .payload = "inbox", .overlap = rowq::Overlap::skip});
+        jobs, {.name = "sync",
+               .every = 1s,
+               .queue = "default",
+               .payload = "inbox",
+               .overlap = rowq::Overlap::skip});
+    // end: declare
 
-    int handled = 0;
-    broker.subscribe(jobs, [&](const std::string& payload, const rowq::Delivery& delivery) {
-        if (const auto run = rowq::ScheduledRun::from_headers(delivery.headers())) {
-            std::cout << run->schedule << " at " << run->time_text() << ": " << payload << '\n';
-            if (++handled == 2) broker.request_stop();
-        }
+    bool has_synced = false;
+    const auto perform = [&](const std::string& task, const std::string& time) {
+        std::cout << task << " for " << time << '\n';
+        if (task != "inbox") return;
+        has_synced = time.ends_with(".000Z");
+        broker.request_stop();
+    };
+    // begin: declare
+    broker.subscribe(jobs, "default", [&](const std::string& task, const rowq::Delivery& delivery) {
+        if (const auto run = rowq::ScheduledRun::from_headers(delivery.headers()))
+            perform(task, run->time_text());
     });
-    broker.run();
-    support::expect(handled >= 2, "two runs were handled");
+    broker.run(); // enqueues the jobs, and runs them
+    // end: declare
+    support::expect(has_synced, "a job was enqueued for a whole second");
 }

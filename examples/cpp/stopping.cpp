@@ -8,41 +8,44 @@
 
 using namespace std::chrono_literals;
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .attempt("attempt", rowq::generated)
-                          .locked_until("locked_until")
-                          .payload("payload");
+std::atomic<bool> has_started = false;
+
+// Stands in for a report that has no last page.
+bool export_next_page(const std::string& /*report*/) {
+    has_started = true;
+    std::this_thread::sleep_for(5ms);
+    return true;
+}
+
+void serve_requests() {
+    while (!has_started) std::this_thread::sleep_for(5ms);
+}
+
+// begin: stop
+rowq::Outcome export_report(const std::string& report, const rowq::Delivery& delivery) {
+    while (export_next_page(report)) {
+        if (delivery.stop_token().stop_requested()) return rowq::retry(); // uses no attempt
+    }
+    return rowq::ack();
+}
+// end: stop
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, attempt INTEGER NOT NULL DEFAULT 1,"
-                 " locked_until TEXT, payload TEXT NOT NULL)");
+    // begin: stop
+    rowq::Broker broker{"sqlite:app.db", rowq::BrokerOptions{}.grace(10s)};
+    const auto jobs = rowq::create_standard_table(broker);
+    broker.subscribe(jobs, "exports", export_report);
+    // end: stop
+    rowq::Publisher<std::string>{broker, jobs, "exports"}.push("yearly");
 
-    std::atomic<int> started = 0;
-    rowq::Broker broker{support::url, rowq::BrokerOptions{}.grace(10s)};
-    broker
-        .subscribe(
-            jobs,
-            [&](const std::string&, const rowq::Delivery& delivery) {
-                ++started;
-                while (!delivery.stop_token().stop_requested()) std::this_thread::sleep_for(5ms);
-                return rowq::retry(); // unfinished: release the job
-            })
-        .workers(2);
+    // begin: stop
+    broker.start();   // run() does this too, and then waits for SIGINT or SIGTERM
+    serve_requests(); // your program's own main loop
+    broker.stop();    // returns when no job is in flight, or after the grace period
+    // end: stop
 
-    rowq::Publisher<std::string> publisher{broker, jobs};
-    publisher.push_many(std::vector<std::string>(5, "endless work"));
-
-    broker.start(); // run() does this too, and then waits for SIGINT or SIGTERM
-    while (started < 2) std::this_thread::sleep_for(5ms);
-    broker.stop(); // returns when no job is in flight
-
-    support::expect(started == 2, "no new handler was started");
-    support::expect(
-        support::sql("SELECT count(*) FROM jobs WHERE locked_until IS NULL") == "5",
-        "all five jobs are due");
-    support::expect(
-        support::sql("SELECT group_concat(attempt) FROM (SELECT attempt FROM jobs ORDER BY id)") ==
-            "1,1,1,1,1",
-        "the two interrupted jobs have not spent an attempt");
+    rowq::Broker next{"sqlite:app.db"};
+    const auto due = rowq::Admin{next, jobs}.list({.filter = {.state = rowq::JobState::due}}).jobs;
+    support::expect(due.size() == 1, "the interrupted job is due again");
+    support::expect(due.front().attempt == 1, "it has used no attempt");
 }

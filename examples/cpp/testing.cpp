@@ -5,44 +5,35 @@
 #include <rowq/testing.hpp>
 
 using namespace std::chrono_literals;
+using support::expect;
 
-struct Email {
-    std::string to;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to)
-
-constexpr auto emails = rowq::table("emails")
-                            .id("id", rowq::generated)
-                            .queue("queue")
-                            .due_at("retry_after", rowq::generated)
-                            .payload("payload");
-
-// The production code under test: new users get a reminder one day later.
-void subscribe(rowq::Broker& broker) {
-    broker.subscribe(emails, "welcome", [&broker](const Email& email) {
-        rowq::Publisher<Email>{broker, emails, "reminder"}.push(email, {.delay = 24h});
+// begin: test
+// The code under test: new users get a reminder one day later.
+void subscribe(rowq::Broker& broker, const rowq::Table<void>& jobs) {
+    broker.subscribe(jobs, "welcome", [&broker, jobs](const std::string& user) {
+        rowq::Publisher<std::string>{broker, jobs, "reminder"}.push(user, {.delay = 24h});
     });
-    broker.subscribe(emails, "reminder", [](const Email&) {});
+    broker.subscribe(jobs, "reminder", [](const std::string&) { /* sends the email */ });
 }
 
-int main() {
+void test_a_new_user_is_reminded() {
     rowq::TestDatabase database; // or on a server: TestDatabase database{"postgresql://..."}
-    database.run("CREATE TABLE emails (id INTEGER PRIMARY KEY, queue TEXT NOT NULL,"
-                 " retry_after TEXT, payload TEXT NOT NULL)");
-
     rowq::TestBroker broker{database};
-    subscribe(broker);
+    const auto jobs = rowq::create_standard_table(broker);
+    subscribe(broker, jobs);
 
-    rowq::Publisher<Email>{broker, emails, "welcome"}.push({"ada@example.org"});
+    rowq::Publisher<std::string>{broker, jobs, "welcome"}.push("ada");
     broker.wait_until_quiet();
-    support::expect(broker.calls("welcome").size() == 1, "the welcome job ran");
-    support::expect(broker.calls("reminder").empty(), "the reminder is not due yet");
+    expect(broker.calls("welcome").size() == 1, "the welcome job ran");
+    expect(broker.calls("reminder").empty(), "the reminder is not due yet");
 
     broker.advance(24h);
     broker.wait_until_quiet();
     const auto reminders = broker.calls("reminder");
-    support::expect(reminders.size() == 1, "the reminder ran a day later");
-    support::expect(
-        reminders[0].payload_as<Email>().to == "ada@example.org", "the recipient is correct");
-    support::expect(reminders[0].outcome == rowq::ack(), "and acked");
+    expect(reminders.size() == 1, "the reminder ran a day later");
+    expect(reminders[0].payload_as<std::string>() == "ada", "the recipient is correct");
+    expect(reminders[0].outcome == rowq::ack(), "the job was acked");
 }
+// end: test
+
+int main() { test_a_new_user_is_reminded(); }

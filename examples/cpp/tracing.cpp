@@ -12,6 +12,7 @@ int main() {
     rowq::Broker broker{support::url};
     rowq::Publisher<std::string> publisher{broker, jobs};
 
+    // begin: pass-on
     // Usually the `traceparent` header of the request that is being served.
     const rowq::TraceContext request{"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"};
     publisher.push("charge", {.trace = request});
@@ -21,6 +22,7 @@ int main() {
         if (step == "charge") publisher.push("receipt", {.trace = delivery.trace()});
         if (step == "receipt") receipt_trace = delivery.trace().trace_id();
     };
+    // end: pass-on
     broker.subscribe(jobs, handle).drain();
     broker.run();
 

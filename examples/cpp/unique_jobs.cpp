@@ -1,4 +1,4 @@
-// Drops duplicate jobs, and merges a burst of changes into one job.
+// Drops duplicate jobs, merges a burst of changes into one job, and allows one job a day.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -9,17 +9,32 @@ int main() {
     rowq::Broker broker{support::url};
     const auto jobs = rowq::create_standard_table(broker, {.name = "jobs"});
 
+    // begin: duplicate
     rowq::Publisher<std::string> mail{broker, jobs, "mail"};
-    const auto first = mail.push_unique("digest-ada", "ada", {.window = 24h});
-    const auto again = mail.push_unique("digest-ada", "ada", {.window = 24h});
-    support::expect(again.outcome == rowq::PushOutcome::duplicate, "one digest a day");
+    const auto first = mail.push_unique("invoice-42", "invoice 42"); // outcome: inserted
+    const auto again = mail.push_unique("invoice-42", "invoice 42"); // duplicate, with first.id
+    // end: duplicate
+    support::expect(first.outcome == rowq::PushOutcome::inserted, "the first push inserts a job");
+    support::expect(again.outcome == rowq::PushOutcome::duplicate, "the second does not");
     support::expect(again.id == first.id, "the result names the existing job");
 
+    // begin: debounce
     rowq::Publisher<std::string> index{broker, jobs, "index"};
     const rowq::UniqueOptions debounce{
         .on_conflict = rowq::OnConflict::replace, .push = {.delay = 10s}};
     for (const char* text : {"H", "Hel", "Hello"}) index.push_unique("page-7", text, debounce);
+    // end: debounce
     support::expect(
         support::sql("SELECT group_concat(payload) FROM jobs WHERE queue = 'index'") == "Hello",
         "only the last change is indexed");
+
+    const auto push_digest = [&] {
+        // begin: window
+        const auto digest = mail.push_unique("digest-ada", "digest for ada", {.window = 24h});
+        // end: window
+        return digest.outcome;
+    };
+    push_digest();
+    support::sql("DELETE FROM jobs"); // as an ack does
+    support::expect(push_digest() == rowq::PushOutcome::duplicate, "the window outlasts its job");
 }

@@ -3,27 +3,32 @@
 
 #include <rowq/rowq.hpp>
 
+#include <chrono>
 #include <string>
 
-constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).queue("queue").payload("payload");
+using namespace std::chrono_literals;
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL, payload TEXT);"
-                 "CREATE INDEX jobs_claim ON jobs (queue, id)");
     rowq::Broker broker{support::url};
+    const auto jobs = rowq::create_standard_table(broker);
     rowq::Publisher<std::string>{broker, jobs, "reports"}.push_many({"r", "r"});
     rowq::Publisher<std::string>{broker, jobs, "emails"}.push_many({"e", "e", "e", "e"});
-    rowq::Publisher<std::string>{broker, jobs, "urgent"}.push_many({"U", "U"});
+    rowq::Publisher<std::string>{broker, jobs, "urgent"}.push_many({"u", "u"});
 
     std::string order;
     const auto handler = [&](const std::string& payload) { order += payload; };
-    const rowq::WorkerPool pool{"main", 1};
+    const auto begin = std::chrono::steady_clock::now();
+    // begin: pool
+    const rowq::WorkerPool pool{.name = "main", .workers = 1};
     broker.subscribe(jobs, "urgent", handler).workers(pool, {.priority = 0}).drain();
     broker.subscribe(jobs, "emails", handler).workers(pool, {.priority = 1, .weight = 2}).drain();
-    broker.subscribe(jobs, "reports", handler).workers(pool, {.priority = 1, .weight = 1}).drain();
+    broker.subscribe(jobs, "reports", handler).workers(pool, {.priority = 1}).drain();
     broker.run();
+    // end: pool
 
-    std::cout << order << '\n'; // UUereere
+    std::cout << order << '\n';
     support::expect(order.size() == 8, "one worker has served all three queues");
+    // A claim that stalls for 3 s gives up its turn.
+    if (std::chrono::steady_clock::now() - begin < 3s)
+        support::expect(order.starts_with("uu"), "the urgent jobs came first");
 }

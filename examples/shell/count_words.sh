@@ -8,15 +8,19 @@ part=$(cat)
 if [ "$part" = part.03 ] && mkdir killed 2>/dev/null; then kill -KILL "$WORKER"; exit 1; fi
 awk '{ for (i = 1; i <= NF; i++) n[$i]++ } END { for (word in n) print word, n[word] }' "$part"
 SH
+# begin: group
 cat >join.sh <<'SH'
 rowq job parents | awk '{ n[$1] += $2 } END { for (word in n) print word, n[word] }' | sort
 SH
+# end: group
 
 rowq init -q
+# begin: group
 split --number=l/8 -d book.txt part.
 printf '%s\n' part.* | rowq push -q --lines --kind count --group book
 total=$(rowq push --kind join --after-group book --result '')
 rowq group close book
+# end: group
 
 work() (
     export WORKER=$BASHPID # only so that count.sh can kill it

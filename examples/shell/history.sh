@@ -2,10 +2,12 @@
 # Finds out whether an email was sent, and sends it again. Needs rowq on the PATH.
 set -euo pipefail
 rowq init -q
+# begin: find
 id=$(rowq push --kind email 'ada@example.org')
 rowq work -q --drain --exec 'echo "sent to $(cat): 250 OK"'
 
 rowq history --search ada@example.org --since yesterday --logs | tee answer.txt
+# end: find
 grep -q "job $id succeeded" answer.txt
 grep -q '250 OK' answer.txt
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-# The endpoint of webhooks.sh. Prints its URL, and appends each event to the file "received".
+# The endpoint of webhooks.sh and http_handlers.sh. Prints its URL, and appends each event to the
+# file "received".
 import base64, hmac, os, time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -7,6 +8,7 @@ KEY = base64.b64decode(os.environ["WEBHOOK_SECRET"].removeprefix("whsec_"))
 seen = set()  # in a real service, a unique column that is written in the event's transaction
 
 
+# begin: verify
 def is_authentic(headers, body):
     timestamp = int(headers.get("webhook-timestamp", 0))
     signed = f"{headers['webhook-id']}.{timestamp}.".encode() + body
@@ -14,6 +16,7 @@ def is_authentic(headers, body):
     return abs(time.time() - timestamp) < 300 and any(
         hmac.compare_digest(expected, given)
         for given in headers.get("webhook-signature", "").encode().split())
+# end: verify
 
 
 class Receiver(BaseHTTPRequestHandler):

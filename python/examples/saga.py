@@ -18,6 +18,7 @@ def call(action: str, order: str) -> None:
         raise Refused(f"{action} has failed")
 
 
+# begin: saga
 @app.task
 def fulfil(order: str) -> str:
     job = rowq.current_job()
@@ -36,6 +37,7 @@ def fulfil(order: str) -> str:
         return str(error)
 
 
+# end: saga
 if __name__ == "__main__":
     with TestQueue(app) as queue:
         app.push_many(fulfil.prepare(order) for order in ("fine", "no charge", "no ship"))

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# A worker is killed in the middle of a job, and another runs the job once its lease has expired.
+# Needs rowq on the PATH.
+set -euo pipefail
+export ROWQ_DB=sqlite:example.db
+rowq init -q
+printf '#!/bin/sh\ncat >pages.txt\n' >export-report
+chmod +x export-report
+
+rowq push -q --queue exports 3
+# begin: export
+rowq work --queue exports --exec ./export-report --lease 10s --drain
+# end: export
+[ "$(cat pages.txt)" = 3 ]
+
+# begin: crash
+rowq push report
+rowq work --lease 1s --exec 'touch started; sleep 600' &
+until [ -e started ]; do sleep 0.1; done
+kill -KILL $!
+
+rowq work --drain --exec 'echo "attempt $ROWQ_ATTEMPT" >run.txt'
+cat run.txt # attempt 2
+# end: crash
+[ "$(cat run.txt)" = 'attempt 2' ]

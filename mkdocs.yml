@@ -35,89 +35,86 @@ markdown_extensions:
 
 nav:
   - Home: README.md
-  - Tutorial:
-      - docs/README.md
-      - docs/tutorials/shell.md
+  - Tutorials:
+      - Where to start: docs/README.md
+      - From the shell: docs/tutorials/shell.md
+      - From Python: docs/tutorials/python.md
+      - From C++: examples/order_service/README.md
       - docs/tutorials/deployment.md
-      - examples/order_service/README.md
-  - Python:
-      - Tutorial: docs/tutorials/python.md
-      - docs/guides/python/workers.md
-      - docs/guides/python/django.md
-      - docs/guides/python/testing.md
-      - docs/guides/python/arguments.md
-      - docs/guides/python/queues.md
-      - docs/guides/python/extending.md
-      - docs/guides/python/celery.md
-      - docs/reference/python.md
-  - How-to guides:
+  - Guides:
       - Set up:
           - docs/guides/install.md
-          - docs/guides/operations/bench.md
           - docs/guides/existing-tables.md
-          - Configure connections: docs/guides/operations/connections.md
       - Enqueue jobs:
-          - Publish from C++: docs/guides/publishing.md
+          - docs/guides/publishing.md
           - docs/guides/other-languages.md
-          - Schedule recurring jobs: docs/guides/schedules.md
-          - Deduplicate jobs: docs/guides/unique-jobs.md
+          - docs/guides/unique-jobs.md
+          - docs/guides/schedules.md
           - docs/guides/expiry.md
+          - docs/guides/outbox.md
       - Handle jobs:
-          - Route kinds of jobs: docs/guides/kinds.md
-          - Set timeouts and add middleware: docs/guides/handlers.md
-          - Commit writes with the ack: docs/guides/transactions.md
-          - Handle jobs in batches: docs/guides/batches.md
-          - Use coroutines: docs/guides/coroutines.md
-          - Receive jobs without a handler: docs/guides/receiving.md
-          - Post jobs over HTTP: docs/guides/http-handlers.md
-          - Replace rowq's SQL: docs/guides/custom-sql.md
-          - Test your handlers: docs/guides/testing.md
+          - docs/guides/outcomes.md
+          - docs/guides/kinds.md
+          - docs/guides/handlers.md
+          - docs/guides/transactions.md
+          - docs/guides/leases.md
+          - docs/guides/stopping.md
+          - docs/guides/batches.md
+          - docs/guides/coroutines.md
+          - docs/guides/receiving.md
+          - docs/guides/http-handlers.md
+          - docs/guides/custom-sql.md
+          - docs/guides/testing.md
+      - Order and capacity:
+          - docs/guides/order.md
+          - docs/guides/lock-keys.md
+          - docs/guides/limits.md
+          - docs/guides/fairness.md
+          - docs/guides/worker-pools.md
       - Workflows:
-          - Return results: docs/guides/results.md
-          - Run jobs after others: docs/guides/dependencies.md
-          - Resume with durable steps: docs/guides/steps.md
-          - Retry, compensate and repair: docs/guides/workflow-failures.md
-      - Relay an outbox: docs/guides/outbox.md
-      - Share capacity:
-          - Share workers between queues: docs/guides/worker-pools.md
-          - Limit concurrency and rate: docs/guides/limits.md
-          - Be fair to tenants: docs/guides/fairness.md
-      - Operate:
+          - docs/guides/results.md
+          - docs/guides/dependencies.md
+          - docs/guides/steps.md
+          - docs/guides/workflow-failures.md
+      - Python:
+          - docs/guides/python/workers.md
+          - docs/guides/python/queues.md
+          - docs/guides/python/django.md
+          - docs/guides/python/arguments.md
+          - docs/guides/python/testing.md
+          - docs/guides/python/extending.md
+          - docs/guides/python/celery.md
+      - Operations:
           - docs/guides/operations/production.md
+          - docs/guides/operations/managed-databases.md
+          - docs/guides/operations/connections.md
           - docs/guides/operations/privileges.md
           - docs/guides/operations/runbook.md
           - docs/guides/operations/admin.md
           - docs/guides/operations/history.md
           - docs/guides/operations/error-groups.md
-          - Use the dashboard: docs/guides/operations/dashboard.md
-          - Monitor workers: docs/guides/operations/metrics.md
-          - Trace jobs: docs/guides/operations/tracing.md
-          - Delete old jobs: docs/guides/operations/retention.md
-  - Concepts:
-      - Delivery:
-          - docs/guarantees.md
-          - docs/explanations/life-cycle.md
-          - docs/guides/outcomes.md
-          - docs/guides/order.md
-          - docs/guides/stopping.md
-      - Claiming:
-          - docs/explanations/claim-strategies.md
-          - docs/explanations/skip-locked.md
-          - docs/guides/leases.md
-          - docs/guides/lock-keys.md
-      - Several servers:
-          - docs/explanations/failover.md
-          - docs/explanations/clusters.md
-      - Design:
-          - docs/explanations/performance.md
-          - docs/architecture.md
+          - docs/guides/operations/dashboard.md
+          - docs/guides/operations/metrics.md
+          - docs/guides/operations/tracing.md
+          - docs/guides/operations/retention.md
+          - docs/guides/operations/bench.md
+          - docs/guides/operations/upgrade.md
+  - Explanations:
+      - docs/guarantees.md
+      - docs/explanations/claim-strategies.md
+      - docs/explanations/skip-locked.md
+      - docs/explanations/life-cycle.md
+      - docs/explanations/performance.md
+      - docs/explanations/failover.md
+      - docs/explanations/clusters.md
   - Reference:
       - Interfaces:
           - CLI: docs/reference/cli.md
-          - Configuration file: docs/reference/configuration.md
-          - Options: docs/reference/options.md
           - docs/reference/commands.md  # generated from the CLI's help
+          - Configuration file: docs/reference/configuration.md
+          - docs/reference/options.md
           - C++ API: api/index.html  # generated by Doxygen
+          - docs/reference/python.md
           - docs/reference/errors.md
           - docs/reference/combinations.md
           - Reasons of rowq explain: docs/reference/explain.md
@@ -132,9 +129,10 @@ nav:
           - docs/reference/mysql.md
           - docs/reference/sqlite.md
           - docs/reference/tested-versions.md
-      - Project:
-          - docs/guides/operations/upgrade.md
-          - docs/reference/compatibility.md
-          - SECURITY.md
-          - CHANGELOG.md
-          - CONTRIBUTING.md
+  - Project:
+      - CHANGELOG.md
+      - docs/reference/compatibility.md
+      - SECURITY.md
+      - CONTRIBUTING.md
+      - docs/architecture.md
+      - docs/recipes.md

@@ -73,7 +73,8 @@ void add_common_work_options(CLI::App& work, WorkCommand& command) {
     work.add_option("--kind", command.kinds, "Take only jobs of this kind; may be repeated")
         ->allow_extra_args(false);
     work.add_flag(
-        "--drain", command.drain, "Exit when no job is due, running, scheduled or retrying");
+        "--drain", command.drain,
+        "Exit when all jobs have finished, even delayed and waiting ones");
     work.add_flag(
         "--check", command.check, "Validate the configuration and exit, without running jobs");
     work.add_flag(
@@ -189,6 +190,10 @@ void describe_for_relay(CLI::App& relay) {
         ->description("Maximum wait for a connection or a confirm. Default: 10s");
     publishing("--dead-letter")
         ->description("Move dead jobs to this queue or table, so that their keys continue");
+    relay.get_option("--max-attempts")
+        ->description("Attempts before a job is dead. Default: unlimited");
+    relay.get_option("--backoff")
+        ->description("The first and the longest retry delay. Default: 1s..1m");
     relay.get_option("--order")->description(
         "Which jobs run one after another. Default: that of the table,\nor else key if it has a partition key");
 }

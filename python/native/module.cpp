@@ -235,6 +235,11 @@ Limit read_limit(nb::handle dict) {
     read("queue", to.queue)("concurrency", to.concurrency)(
         "per_partition_key", to.per_partition_key);
     if (const auto rate = read.find<std::string>("rate")) to.rate = parse_rate(*rate);
+    if (const auto burst = read.find<std::int64_t>("burst")) {
+        if (!to.rate || *burst < 1)
+            throw Error(ErrorCode::invalid_config, "a burst must be at least 1, and needs a rate");
+        to.rate->burst = burst;
+    }
     if (to.concurrency ? to.concurrency < 1 : !to.rate)
         throw Error(
             ErrorCode::invalid_config, "a limit needs a concurrency of at least 1, or a rate");

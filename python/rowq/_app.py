@@ -207,11 +207,13 @@ class App:
         *,
         concurrency: int | None = None,
         rate: str | None = None,
+        burst: int | None = None,
         per_partition_key: bool = False,
     ) -> None:
         """Declares a [limit](../guides/limits.md) for a queue, across all workers.
 
         `concurrency` is the number of jobs that run at once, and `rate` a text such as "100/1m".
+        `burst` is the number of jobs that may start at once after a lull, as in `rowq limit`.
         A starting worker stores the limit, and it stays until `rowq limit` removes it. A restart
         does not undo an operator's change. Raises `ConfigError`.
         """
@@ -219,6 +221,7 @@ class App:
             "queue": checked_name(queue),
             "concurrency": concurrency,
             "rate": rate,
+            "burst": burst,
             "per_partition_key": per_partition_key,
         }
         _native.check_limit(fields)

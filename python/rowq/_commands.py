@@ -119,7 +119,7 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--drain",
         action="store_true",
-        help="Exit when no job is due, running, scheduled or retrying",
+        help="Exit when all jobs have finished, even delayed and waiting ones",
     )
     parser.add_argument(
         "--reload",

@@ -272,10 +272,7 @@ class Delivery:
         return Winner(("event", "signal", "job")[type], target, sent, result)
 
     def wait_for_jobs(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
-        """Waits until up to 1,000 jobs have ended in any way, and returns their results.
-
-        C++ and the CLI call this `await`, which Python reserves.
-        """
+        """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
         jobs = list(jobs)
         ids = [id_of(job) for job in jobs]
         with self._call() as call:

@@ -47,7 +47,7 @@ class WorkerOptions(DeclaredWorkerOptions):
     """The options of a `Worker`, which `rowq-worker` has as flags.
 
     - `queues`: those to serve. Default: `App.queues`.
-    - `drain`: ends the worker when no job is due, running, scheduled or retrying.
+    - `drain`: ends the worker when all jobs have finished, even delayed and waiting ones.
     - `stuck_after`: how long a task may continue after its timeout.
 
     The others are [rowq's common options](options.md). None stands for the value of

@@ -87,6 +87,7 @@ def test_listing_cancelling_and_redriving(app):
         lambda app: app.queue("q", weight=0),
         lambda app: app.limit("q"),
         lambda app: app.limit("q", rate="fast"),
+        lambda app: app.limit("q", concurrency=1, burst=5),
     ],
 )
 def test_mistakes(app, mistake):

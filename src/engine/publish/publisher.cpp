@@ -385,7 +385,8 @@ Error PublisherCore::State::as_failure(const Error& error) const {
     const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
     const auto text =
         error.cause() == ErrorCause::missing_value
-            ? "a NOT NULL column has no value; supply one with PushOptions::columns (--column)"
+            ? "a NOT NULL column has no value; give the push a partition key (--partition-key) if the "
+              "table is ordered by key, or else the column's value (PushOptions::columns, --column)"
             : error.text();
     return with_context({code, "publishing failed: " + text, error.details()});
 }

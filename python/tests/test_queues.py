@@ -1,5 +1,6 @@
 """Queues and limits that Python declares, and actions on many jobs."""
 
+import json
 import runpy
 from pathlib import Path
 
@@ -21,6 +22,17 @@ def test_priority_and_limits(url):
     drain(app, workers=1)
     assert runs[:20] == ["payments"] * 20
     assert "100/" in command("rowq", "limit")
+
+
+def test_a_burst(app):
+
+    @app.task
+    def nothing():
+        pass
+
+    app.limit(rate="10/h", burst=7)
+    drain(app)
+    assert json.loads(command("rowq", "--json", "limit"))["burst"] == 7
 
 
 @pytest.mark.parametrize("how", ["key", "test queue", "queue"])

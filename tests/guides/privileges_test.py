@@ -1,5 +1,6 @@
 """Checks that each user of docs/guides/operations/privileges.md can do its work, and not that of the others."""
 
+import re
 import subprocess
 import time
 
@@ -71,6 +72,30 @@ class Privileges:
 
 class Postgres(Privileges, support.Postgres):
     pass
+
+
+class ManagedPostgres(support.Postgres):
+    """Follows docs/guides/operations/managed-databases.md, where nobody is a superuser."""
+
+    def setUp(self):
+        self.urls = {}
+        self.create()
+
+    def test_an_ordinary_user_owns_a_schema_for_rowq(self):
+        table = "--table", "jobs.rowq_jobs"
+        migrator = "operator"
+        self.sql(f"GRANT CREATE ON DATABASE {self.name} TO {self.name}_{migrator}")
+        self.sql("CREATE SCHEMA jobs", self.urls[migrator])
+        self.rowq(migrator, "init", *table)
+        for_schema = support.code_blocks("guides/operations/managed-databases.md", "sql")[0]
+        for_roles = support.code_blocks("guides/operations/privileges.md", "sql")[self.grants]
+        self.sql(re.sub(r"\bjobs_", f"{self.name}_", for_schema + for_roles), self.urls[migrator])
+
+        self.rowq("publisher", "push", *table, "hello")
+        self.assertEqual(self.rowq("worker", "work", *table, "--drain", "--exec", "cat").stdout, "hello")
+        report = self.rowq("worker", "doctor", *table, check=False).stdout
+        self.assertIn("checks:", report)
+        self.assertNotIn("missing_privileges", report)
 
 
 class Mysql(Privileges, support.Mysql):

@@ -441,9 +441,15 @@ Decision OutcomePolicy::after_handler_failure(
              .text = fmt::format("job {} timed out", rowq::to_string(job.id()))},
             &job);
     const std::exception& error = timeout ? *timeout : thrown;
-    const auto outcome =
-        interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
-    auto decision = after_outcome(job, outcome, interrupted, &error);
+    if (interrupted) {
+        reporter_.warn(
+            log_text(error) +
+                "; the job was interrupted, so it is released and keeps its attempt count unchanged",
+            &job);
+        return {};
+    }
+    const auto outcome = without_commit(job, ask_failure_policy(job, error));
+    auto decision = after_outcome(job, outcome, false, &error);
     reporter_.report(
         {.kind = Event::Kind::failed,
          .outcome = decision.outcome.value_or(outcome),

@@ -1,4 +1,4 @@
-// rowq group: lists, opens, closes, cancels and waits for job groups.
+// rowq job-group: lists, opens, closes, cancels and waits for job groups.
 #include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"

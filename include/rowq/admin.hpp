@@ -143,7 +143,7 @@ public:
     /// Returns one job with all its columns, or std::nullopt if there is none.
     [[nodiscard]] std::optional<JobDetails> show(const Id& id) const;
 
-    /// Returns a job's result, steps, waits, group and related jobs, even if its row is gone. Empty
+    /// Returns a job's result, steps, waits, job group and related jobs, even if its row is gone. Empty
     /// for a plain or unknown job, and if the control tables are missing or unreadable.
     /// @param value_bytes How much of each result, step value and event value to read.
     [[nodiscard]] std::optional<JobWorkflow> workflow(

@@ -106,7 +106,7 @@ public:
     /// True once the job has exceeded Subscription::timeout().
     [[nodiscard]] bool timed_out() const noexcept { return state_->timed_out(); }
 
-    /// True if the job was pushed with PushOptions::keep_result or into a group.
+    /// True if the job was pushed with PushOptions::keep_result or into a job group.
     [[nodiscard]] ROWQ_API bool keeps_result() const noexcept;
     /// True if the push has asked for the result. The member of a job group keeps its result without
     /// that, but does not fail if the result cannot be kept.

@@ -145,7 +145,7 @@ struct QueueStats {
     Count deferred = {};    ///< jobs that wait for their unique keys
     Count scheduled = {};   ///< jobs that are not due yet and have not failed
     Count retrying = {};    ///< jobs that are backing off after a failure
-    Count waiting = {};     ///< jobs that wait for other jobs, a group, an event or a sleep
+    Count waiting = {};     ///< jobs that wait for other jobs, a job group, an event or a sleep
     /// Empty if neither the rows nor heartbeats show running jobs. They then count as due.
     std::optional<Count> running = {};
     Count done = {};                          ///< finished jobs, if the table keeps them

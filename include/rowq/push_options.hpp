@@ -51,7 +51,7 @@ struct PushOptions {
     // The options below need the control tables and a `headers` column; see <rowq/workflow.hpp>.
 
     /// Keeps the job's result for this long after its end, at most 100 years, and beyond that while
-    /// another job needs it. Default: not at all, or default_keep_result for a member of a group.
+    /// another job needs it. Default: not at all, or default_keep_result for a member of a job group.
     std::optional<std::chrono::milliseconds> keep_result = {};
     /// Up to 1,000 jobs of the same table that must succeed first. If one fails, this job dies, until
     /// that one is redriven. Requires a `due_at` column and, without `run_anyway`, a dead state. A

@@ -48,7 +48,7 @@ enum class ResultState : std::uint8_t {
 /// Returns the enumerator's name, such as "done".
 [[nodiscard]] ROWQ_API std::string_view to_string(ResultState state) noexcept;
 
-/// What has become of a job that was pushed with PushOptions::keep_result or into a group.
+/// What has become of a job that was pushed with PushOptions::keep_result or into a job group.
 struct JobResult {
     Id id = {};                               ///< the job's id
     ResultState state = ResultState::pending; ///< at the time of the query
@@ -122,7 +122,7 @@ struct Winner {
 /// After a crash, a failure or a wait, the handler runs again from its start. This *replay* sees what the handler
 /// saw before: the values of steps, the answers of waits, and each failure after which it went on to another step
 /// or wait. Steps are found by name, so a new release may add, remove or reorder them. A name may repeat, as in a
-/// loop. Names of steps, events, signals and groups are 1 to 200 bytes of UTF-8 without zero bytes.
+/// loop. Names of steps, events, signals and job groups are 1 to 200 bytes of UTF-8 without zero bytes.
 ///
 /// Every step and wait can throw Interrupted, and Error: `schema` without the control tables, `invalid_config` for a
 /// bad name, a missing column or a call inside a step, and the errors of the database. Those fail the job even if the
@@ -278,25 +278,25 @@ public:
         ClientSession& session, const Id& job, std::string_view name,
         std::string_view value = {}) const;
 
-    /// Creates an empty group, unless it exists. Pushing a member does that too.
+    /// Creates an empty job group, unless it exists. Pushing a member does that too.
     void open_job_group(std::string_view name) const;
-    /// Creates a group in a handler's or a step's transaction.
+    /// Creates a job group in a handler's or a step's transaction.
     void open_job_group(Tx& tx, std::string_view name) const;
-    /// Creates a group in the transaction of your own database client.
+    /// Creates a job group in the transaction of your own database client.
     void open_job_group(ClientSession& session, std::string_view name) const;
-    /// Lets a group complete once its members have ended. Waits for open transactions that have
-    /// pushed members. @throws Error `not_found` if there is no such group.
+    /// Lets a job group complete once its members have ended. Waits for open transactions that have
+    /// pushed members. @throws Error `not_found` if there is no such job group.
     void close_job_group(std::string_view name) const;
-    /// Closes a group in a handler's or a step's transaction.
+    /// Closes a job group in a handler's or a step's transaction.
     void close_job_group(Tx& tx, std::string_view name) const;
-    /// Closes a group in the transaction of your own database client.
+    /// Closes a job group in the transaction of your own database client.
     void close_job_group(ClientSession& session, std::string_view name) const;
-    /// Returns a group's counts, after waiting up to `timeout` for it to be complete.
+    /// Returns a job group's counts, after waiting up to `timeout` for it to be complete.
     /// @throws Error `not_found` if there is no such group, or it has expired.
     [[nodiscard]] JobGroupStatus job_group(
         std::string_view name, std::chrono::milliseconds timeout = {},
         std::stop_token stop = {}) const;
-    /// Returns the results of all members, in the order of their pushes. Throws like group().
+    /// Returns the results of all members, in the order of their pushes. Throws like job_group().
     [[nodiscard]] std::vector<JobResult> job_group_results(std::string_view name) const;
 
     /// How long an event stays at least, unless its sender chooses a time.

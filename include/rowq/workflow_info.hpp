@@ -25,9 +25,9 @@ struct WorkflowNode {
     };
     Type type = Type::job; ///< tells what `name` and `state` mean
     std::string name = {}; ///< a job's id as text, or the name of anything else
-    /// For a job, the name of its JobState or, once it has ended, ResultState. For a group, its
+    /// For a job, the name of its JobState or, once it has ended, ResultState. For a job group, its
     /// job_group_state(). "pending", "sent" or "timed_out" for an event or a signal, and "pending" or "done" for a
-    /// sleep. "missing" if nothing is stored about a job or group.
+    /// sleep. "missing" if nothing is stored about a job or job group.
     std::string state = {};
     std::string kind = {};                        ///< of a job that has one
     std::optional<JobGroupStatus> job_group = {}; ///< the counts of a group
@@ -39,13 +39,13 @@ struct WorkflowNode {
 /// Returns "open", "closed", "cancelled" or, for any other complete group, "done" or "failed".
 [[nodiscard]] ROWQ_API std::string_view job_group_state(const JobGroupStatus& group) noexcept;
 
-/// The jobs, groups and events that are nearest to a job or group.
+/// The jobs, job groups and events that are nearest to a job or job group.
 struct WorkflowGraph {
     /// Why one node waits, or has waited, for another.
     enum class Relation : std::uint8_t {
         after,  ///< see PushOptions::after and PushOptions::after_job_group
-        await,  ///< its handler has asked for a child, a group or an event
-        member, ///< it is a group, and the other is a member
+        await,  ///< its handler has asked for a child, a job group or an event
+        member, ///< it is a job group, and the other is a member
     };
     /// The node `to` waits, or has waited, for the node `from`.
     struct Edge {
@@ -63,9 +63,9 @@ struct WorkflowGraph {
 
 /// One thing that a job waits for.
 struct JobWait {
-    WorkflowNode target = {};               ///< the job, group, event or sleep
-    bool ended = false;                     ///< the target has ended, or the deadline has passed
-    bool failed = false;                    ///< the target is a job or group that has not succeeded
+    WorkflowNode target = {}; ///< the job, job group, event or sleep
+    bool ended = false;       ///< the target has ended, or the deadline has passed
+    bool failed = false;      ///< the target is a job or job group that has not succeeded
     std::optional<Timestamp> deadline = {}; ///< the end of a sleep, or the timeout of an event
     bool suffices = false; ///< its end wakes the job, whatever becomes of the other waits
 };

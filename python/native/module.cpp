@@ -819,7 +819,7 @@ void define_call(nb::module_& module) {
             return to_bytes(waiting([&] { return self.workflow().wait_for_signal(name, to_timeout(timeout)); }));
         })
         .def("wait_for_any", &wait_for_any)
-        .def("await_jobs", [](Call& self, const std::vector<Id>& ids) {
+        .def("wait_for_jobs", [](Call& self, const std::vector<Id>& ids) {
             return to_python(waiting([&] { return self.workflow().wait_for_jobs(ids); }));
         })
         .def("wait_for_job_group", [](Call& self, Text name) {

@@ -277,7 +277,7 @@ class Delivery:
         ids = [id_of(job) for job in jobs]
         with self._call() as call:
             self._check_children(call, ids)
-            results = read_results(call.await_jobs(ids))
+            results = read_results(call.wait_for_jobs(ids))
         return list(map(typed_result, jobs, results))
 
     def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:

@@ -51,7 +51,7 @@ class DeclaredHook:
 
 
 class HookRunner:
-    """The hooks of one worker. `wait_for_jobs` runs a coroutine on its event loop."""
+    """The hooks of one worker. `wait_for` runs a coroutine on its event loop."""
 
     def __init__(
         self,

@@ -62,7 +62,7 @@ protected:
     // The code and the first fact of each finding about waits.
     [[nodiscard]] std::set<std::string> findings(const DoctorOptions& limits = {}) {
         const std::set<std::string> codes{
-            "wait_cycle", "waiting_for_nothing", "wake_overdue", "group_left_open",
+            "wait_cycle", "waiting_for_nothing", "wake_overdue", "job_group_left_open",
             "long_event_wait"};
         const auto report = admin().doctor(limits);
         for (const auto& skipped : report.skipped)
@@ -130,7 +130,7 @@ TEST_P(WorkflowOperating, cancelling_a_group_ends_its_running_and_queued_members
     ASSERT_TRUE(eventually(
         soon, [&] { return hanging == 2 && admin().show(members[0])->progress; }, often));
     EXPECT_EQ(admin().show(members[0])->progress.value().message, "a quarter");
-    EXPECT_EQ(why(success).code, "waiting_for_group");
+    EXPECT_EQ(why(success).code, "waiting_for_job_group");
     EXPECT_TRUE(admin().show_job_group("g").value().graph.truncated);
 
     EXPECT_EQ(admin().cancel_job_group("g", soon).cancelled, size);
@@ -181,7 +181,7 @@ TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends)
     EXPECT_EQ(
         findings({.max_due_age = 0s}),
         (std::set<std::string>{
-            "group_left_open: g", "group_left_open: h", "long_event_wait: 3",
+            "job_group_left_open: g", "job_group_left_open: h", "long_event_wait: 3",
             "waiting_for_nothing: 2", "wake_overdue: 6"}));
     EXPECT_EQ(session().number("SELECT state FROM rowq_promises WHERE scope = 'job:5'"), 0);
 
@@ -217,7 +217,7 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
         findings(),
         (std::set<std::string>{
             "wait_cycle: job 1 waits for job 2, which waits for job 1",
-            "wait_cycle: job 3 waits for job 4, which waits for group g, which has the member job 3",
+            "wait_cycle: job 3 waits for job 4, which waits for job group g, which has the member job 3",
             "wait_cycle: job 5 waits for job 6, which is ordered behind job 5",
             "wait_cycle: job 7 waits for job 8, which needs the unique key of job 7"}));
 }

@@ -92,7 +92,7 @@ export function cancelWithChildrenButton(info, id, { graph }) {
 export function removeFromGroupButton(info, id, { job_group: group, result }) {
     const action = async () => {
         const content = [
-            facts([['id', h('span.mono', id)], ['group', h('span.name', group.name)]]),
+            facts([['id', h('span.mono', id)], ['job group', h('span.name', group.name)]]),
             h('p', 'The group can then succeed without this job. This cannot be undone.'),
         ];
         if (!(await confirm('Remove job from its group?', content, 'Remove job', 'danger'))) return;
@@ -122,7 +122,7 @@ export function redriveFromStepButton(info, { id, state }, { name, use = 1, stat
 export function cancelGroupButton(info, { name, pending, complete }) {
     const action = async () => {
         const content = [
-            facts([['group', h('span.name', name)], ['pending', plural(pending, 'member')]]),
+            facts([['job group', h('span.name', name)], ['pending', plural(pending, 'member')]]),
             h('p', 'Its unfinished members are cancelled, even running ones, and nobody can add ',
                 'to it. Only its completion callbacks run. This cannot be undone.'),
         ];

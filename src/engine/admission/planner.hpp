@@ -55,7 +55,7 @@ struct Admitted : claim::ClaimResult {
     // Jobs that were claimed but may not start. The caller must release them.
     std::vector<std::unique_ptr<claim::ClaimedJob>> rejected = {};
     // Whether the claim should have left one of them out, but the database spells its key or
-    // group differently. The caller must then exclude them by id for a while.
+    // FIFO group differently. The caller must then exclude them by id for a while.
     bool evaded_filter = false;
 };
 

@@ -314,7 +314,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
-    const bool frees_group = job.leave_job_group() && queue_.table.all_fifo_groups();
+    const bool frees_group = job.leave_fifo_group() && queue_.table.all_fifo_groups();
     if (due_again || frees_group) wake_locked(true);
     dispatch(now);
     unlock_and_release(lock);

@@ -114,7 +114,7 @@ public:
     void free_payload() noexcept;
 
     // Call once, when the job is done. Returns whether its claim has no other job of its FIFO group left.
-    [[nodiscard]] bool leave_job_group() noexcept {
+    [[nodiscard]] bool leave_fifo_group() noexcept {
         return !sequence_ || --sequence_->in_flight == 0;
     }
 

@@ -43,7 +43,7 @@ SchedulerConfig scheduler_config(
             claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),
         .single_fifo_group = config.reads_one_fifo_group(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
-        // Otherwise a job that fails its batches would kill the heads of other groups.
+        // Otherwise a job that fails its batches would kill the heads of other FIFO groups.
         .unshared_attempt =
             queue.table.fifo() && limit != limits.end() ? std::optional(*limit) : std::nullopt,
         .drains = options.drain,

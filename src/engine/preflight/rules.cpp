@@ -124,8 +124,9 @@ constexpr auto all_rules = std::to_array<Rule>({
      "declare read_committed, or use the lease strategy", server},
     {strict, excludes, by_due_time, "that column changes with each retry",
      "set order_by to a sequence or creation time column, or leave it out"},
-    {null_queue, excludes, ordering, "a group is locked by its name", "give every job a queue"},
-    {custom_claim, excludes, ordering, "only the head of a group may run", use_filter},
+    {null_queue, excludes, ordering, "a FIFO group is locked by its name",
+     "give every job a queue"},
+    {custom_claim, excludes, ordering, "only the head of a FIFO group may run", use_filter},
     {custom_claim, excludes, fair, "both choose the jobs", use_filter},
     {row_json, excludes, custom_fetch, "both replace the payload",
      "describe the query's payload column instead"},
@@ -139,13 +140,13 @@ constexpr auto all_rules = std::to_array<Rule>({
      "move the condition to the table's where"},
     {keep_dead, excludes, moves_dead, "dead letters may have workers of their own",
      "delete them with \"rowq purge\""},
-    {keep_dead, excludes, dead_head_blocks, "a group would continue without its dead job",
+    {keep_dead, excludes, dead_head_blocks, "a FIFO group would continue without its dead job",
      "use the order key-skip-dead or queue-skip-dead"},
 
     {advisory, excludes, transaction_pooler, "advisory locks need a dedicated session",
      "connect directly to the server, use session pooling and add pool_mode=session to the connection URL, or use the row-lock or lease strategy"},
     {advisory, excludes, no_advisory_locks, "", "use the row-lock or lease strategy"},
-    {ordering, excludes, no_advisory_locks, "its claims lock the group",
+    {ordering, excludes, no_advisory_locks, "its claims lock the FIFO group",
      "use a concurrency limit of 1 per key"},
 
     // These rules of Citus also apply on plain PostgreSQL, so that development and production agree.
@@ -164,7 +165,8 @@ constexpr auto all_rules = std::to_array<Rule>({
     // change the same row, because certification then rejects one of them. A lock is not enough.
     {row_lock, excludes, several_writers, "each node has its own row locks", use_leases},
     {advisory, excludes, several_writers, "each node has its own advisory locks", use_leases},
-    {ordering, excludes, several_writers, "two nodes can start different jobs of a group at once",
+    {ordering, excludes, several_writers,
+     "two nodes can start different jobs of a FIFO group at once",
      "use the lease strategy without that order"},
     {serializable, excludes, several_writers, "reads do not conflict across nodes",
      "use a lower level"},

@@ -75,7 +75,7 @@ Findings StartupChecks::schema_warnings(const TableSpec& table) const {
         warnings.push_back(
             {ErrorCode::invalid_config,
              "a job that moves to the dead letter leaves its FIFO group, so later jobs continue",
-             "to block the group, use the dead state without a dead-letter destination; "
+             "to block the FIFO group, use the dead state without a dead-letter destination; "
              "otherwise choose the order key-skip-dead or queue-skip-dead",
              Severity::warning});
     for (auto& warning : role_warnings(table, catalog_)) warnings.push_back(std::move(warning));

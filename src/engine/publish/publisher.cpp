@@ -473,7 +473,7 @@ InsertStatement PublisherCore::insert_statement(const PushOptions& options) cons
     if (options.keep_result || options.job_group || options.after_job_group ||
         !options.after.empty() || options.expires)
         state_->reject(
-            "one statement cannot push a job with a result, parents, a group or a deadline: push it through a ClientSession");
+            "one statement cannot push a job with a result, parents, a job group or a deadline: push it through a ClientSession");
     const auto shape = state_->check(state_->queue, options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{

@@ -1,4 +1,4 @@
-// The push of jobs that keep a result, have parents or a deadline, or belong to a group.
+// The push of jobs that keep a result, have parents or a deadline, or belong to a job group.
 #include "features/workflow/run.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "features/workflow/workflow.hpp"
@@ -95,7 +95,7 @@ public:
             if (known[one].job_group != group)
                 store_->reject(fmt::format(
                     "job {} has this unique key but is not a member of the job group \"{}\", which would "
-                    "not wait for it: put the group's name into the key",
+                    "not wait for it: put the job group's name into the key",
                     owner::subject(one), group));
         }
     }
@@ -123,7 +123,7 @@ private:
         const auto& table = sql_.table().table;
         if (!table.has(Role::headers))
             store_->reject(
-                "a job with a result, parents, a group or a deadline is marked by a header, "
+                "a job with a result, parents, a job group or a deadline is marked by a header, "
                 "but the table's description has no headers column: add one");
         if (options.keep_result)
             store_->check_duration("the time to keep a result", *options.keep_result);
@@ -140,7 +140,7 @@ private:
             store_->reject(
                 fmt::format("a job can have at most {} parents: use a job group", max_parents));
         if (options.job_group && options.job_group == options.after_job_group)
-            store_->reject("a job cannot wait for a group of which it is a member");
+            store_->reject("a job cannot wait for a job group of which it is a member");
         if (!options.run_anyway && !table.has_dead_state())
             store_->reject(
                 "a job dies with its parent, but this table cannot mark jobs as dead: describe "

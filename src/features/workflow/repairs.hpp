@@ -15,8 +15,8 @@ struct Rewind {
 [[nodiscard]] Rewind plan_rewind(
     Store& store, Reader reader, const std::string& job, const std::string& step);
 
-// Returns the owners of the jobs and groups that these jobs have pushed or awaited. Leaves out those in `family`,
-// and those for which the handler of a job outside it is waiting.
+// Returns the jobs and job groups, as owners, that these jobs have pushed or waited for.
+// Leaves out those in `family`, and those for which the handler of a job outside it is waiting.
 [[nodiscard]] Names children_of(
     Store& store, const Names& job_owners, const std::set<std::string>& family);
 

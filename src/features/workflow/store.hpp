@@ -76,7 +76,7 @@ public:
     void require_waiting();
     void require_steps(); // also for deadlines, since a start is stored like a step
     [[nodiscard]] bool supports_steps();
-    // Throws `not_found` for the owner of a job or a group.
+    // Throws `not_found` for an owner that names a job or a job group.
     [[noreturn]] void reject_unknown(std::string_view owner) const;
 
     // Converts between an id, in any spelling, and its text in the control tables.

@@ -242,7 +242,8 @@ std::vector<Wait> Waiter::keep_results(const Names& owners) {
     for (const auto& one : std::set(owners.begin(), owners.end())) {
         if (one == owner::of(owner::job, run_->key) ||
             one == owner::of(owner::job_group, run_->marker.job_group))
-            store_.reject("a job cannot wait for itself, or for a group of which it is a member");
+            store_.reject(
+                "a job cannot wait for itself, or for a job group of which it is a member");
         if (!known.contains(one)) store_.reject_unknown(one);
         waits.push_back(
             {.job = run_->key,
@@ -274,8 +275,8 @@ void Waiter::wait_for_all(const Call& call, const std::vector<Wait>& waits) {
 
 std::vector<JobResult> Waiter::wait_for_jobs(const std::vector<Id>& jobs) {
     if (jobs.size() > max_parents)
-        store_.reject(
-            fmt::format("a job can await at most {} jobs at once: use a job group", max_parents));
+        store_.reject(fmt::format(
+            "a job can wait for at most {} jobs at once: use a job group", max_parents));
     Names owners;
     for (const auto& job : jobs) owners.push_back(owner::of(owner::job, store_.key_of(job)));
     Call call(run_, branch_, StepName::Type::jobs, name_of_await(owners));

@@ -11,7 +11,7 @@
 
 namespace rowq::detail {
 
-// Stores up to N elements inline. Unused slots are not constructed, so they cost nothing to move.
+// Stores up to N elements inline. Unused elements are not constructed, so they cost nothing to move.
 template <class T, std::size_t N>
 class SmallVector {
 public:

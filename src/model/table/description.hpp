@@ -89,7 +89,7 @@ enum class FifoOrder : std::uint8_t { strict, strict_skip_dead, relaxed };
 }
 [[nodiscard]] Ordering key_ordering(FifoOrder order) noexcept;
 [[nodiscard]] Ordering queue_ordering(FifoOrder order) noexcept;
-[[nodiscard]] FifoOrder fifo_order_of(Ordering order) noexcept; // `relaxed` without groups
+[[nodiscard]] FifoOrder fifo_order_of(Ordering order) noexcept; // `relaxed` without FIFO groups
 // The names that registrations and heartbeats store, which older versions read too.
 [[nodiscard]] std::string_view to_string(FifoOrder order) noexcept;
 [[nodiscard]] std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept;

@@ -369,7 +369,7 @@ public:
     }
 
 private:
-    // Returns the owners of the members to cancel.
+    // Returns the members to cancel, as owners.
     workflow::Names close_for_good(const std::string& name) {
         if (const auto group = workflow::Reader(store_).job_group(name);
             group.complete() && !group.cancelled)

@@ -158,7 +158,7 @@ private:
                 ? *known
                 : Reason{
                       "unclaimable",
-                      "It is locked, is not next in its group, or does not meet the subscription's filter."};
+                      "It is locked, is not next in its FIFO group, or does not meet the subscription's filter."};
         if (policy_ == WaitPolicy::nowait)
             throw Error(
                 ErrorCode::database, not_run_text(reason),

@@ -113,7 +113,7 @@ struct TableSql {
     // If needs_incarnation(), an expression that tells a job from its successors: its creation time, the
     // only column that neither rowq nor a handler has a reason to change. Otherwise empty.
     [[nodiscard]] std::string incarnation() const;
-    // The condition that the row has the incarnation Parameter::incarnation. Empty without an incarnation().
+    // The condition that incarnation() equals Parameter::incarnation. Empty if incarnation() is.
     [[nodiscard]] Sql has_incarnation() const;
 
     // What an update of the columns with these roles does to the row's unique keys.
@@ -122,7 +122,7 @@ struct TableSql {
     // if the database has no row locks.
     [[nodiscard]] std::string lock_or_skip(RowChange change) const;
 
-    // The columns that a claim returns: id, attempt, token if asked for, due time, headers, group or
+    // The columns that a claim returns: id, attempt, token if asked for, due time, headers, FIFO group or
     // partition key, JSON columns, then the payload or data columns. If the attempt was already `counted`, the
     // result subtracts it again.
     [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;

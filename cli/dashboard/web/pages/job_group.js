@@ -10,12 +10,12 @@ export const load = ({ get, query }) =>
     get('job-group', { name: query.get('name') ?? '' }).catch(nullIf('not_found'));
 
 export function render(group, { query, info }) {
-    const title = h('span.name', `Group ${query.get('name') ?? ''}`);
+    const title = h('span.name', `Job group ${query.get('name') ?? ''}`);
     if (!group) {
         return [
             pageHeader(title),
             emptyState('There is no such group', 'A group expires a day after it is complete. ',
-                h('a', { href: 'job-groups' }, 'List all groups')),
+                h('a', { href: 'job-groups' }, 'List all job groups')),
         ];
     }
     const tile = ([name, label]) =>

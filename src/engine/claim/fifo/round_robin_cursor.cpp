@@ -43,7 +43,7 @@ db::Call RoundRobinCursor::scan_call(
     if (const auto* paged = std::get_if<sql::PagedFifoGroupScan>(&scan_))
         return query::bind(paged->page, inputs(filter, after, n));
     const auto& scan = std::get<sql::RecursiveFifoGroupScan>(scan_);
-    return query::bind(after ? scan.after_job_group : scan.from_first, inputs(filter, after, n));
+    return query::bind(after ? scan.after_fifo_group : scan.from_first, inputs(filter, after, n));
 }
 
 Inputs RoundRobinCursor::inputs(const Filter& filter, const Group& after, std::size_t n) const {

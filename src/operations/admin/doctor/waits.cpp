@@ -58,7 +58,7 @@ private:
 
     void note_incomplete() {
         exam_.skip(
-            "more jobs or groups are waiting than can be examined quickly, so only some were");
+            "more jobs or job groups are waiting than can be examined quickly, so only some were");
     }
 
     bool has_time() {
@@ -200,13 +200,13 @@ private:
         const Node& node = reader_.node(owner);
         if (node.shown.job_group.value().pending > 0 || !is_older(node.changed_at)) return;
         add(owner,
-            {"group_left_open",
+            {"job_group_left_open",
              awaited_.contains(owner) && is_older(node.changed_at, 10) ? Severity::warning
                                                                        : Severity::info,
              "all members of a job group have ended, but it cannot complete until it is closed",
              {{"job group", node.shown.name},
               {"idle for", rounded_duration(now_ - node.changed_at)}},
-             command("group close", node.shown.name)});
+             command("job-group close", node.shown.name)});
     }
 
     [[nodiscard]] bool is_strictly_ordered(const std::string& queue) const {

@@ -105,7 +105,7 @@ void check_subscription(
     }
 }
 
-// Returns the number of blocked groups that `table` has in the queue.
+// Returns the number of blocked FIFO groups that `table` has in the queue.
 std::size_t report_dead_heads(Examination& exam, const TableSpec& table, const std::string& queue) {
     const auto& target = exam.target();
     const auto statement = sql::select_dead_heads({target.dialect, table, target.catalog});

@@ -87,8 +87,8 @@ std::string advice_for_dead(const Situation& at, const std::string& redrive_argu
     std::string advice;
     if (step && step->type == "await")
         advice = fmt::format(
-            "A job that it has waited for has failed; see {}. First redrive that job, or take it out of its group with {}. ",
-            at.command("show", at.facts.id), at.command("group remove GROUP ID"));
+            "A job that it has waited for has failed; see {}. First redrive that job, or take it out of its job group with {}. ",
+            at.command("show", at.facts.id), at.command("job-group remove GROUP ID"));
     if (!step || !step->handled) return advice + "Fix the cause, then run " + redrive + ".";
     const auto label = step->use > 1 ? fmt::format("{}#{}", step->name, step->use) : step->name;
     return advice +

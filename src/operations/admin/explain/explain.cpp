@@ -444,7 +444,7 @@ private:
         return rows.rows() == 0 ? std::nullopt : query::decode_id(statement, rows.at(0, 0));
     }
 
-    // The group waits for its job in flight even if a newer job sorts before that one.
+    // The FIFO group waits for its job in flight even if a newer job sorts before that one.
     [[nodiscard]] std::optional<Id> job_in_flight() const {
         if (table_.strategy() == ClaimStrategy::lease)
             return select_id(sql::select_leased_in_group(table_sql()));

@@ -23,15 +23,15 @@ Id id_like(const Id& example, const std::string& text) {
 void add_group_wait(const Situation& at, Reasons& reasons, const JobGroupStatus& group) {
     const auto name = shell_operand(group.name);
     reasons.push_back(
-        {"waiting_for_group",
+        {"waiting_for_job_group",
          fmt::format(
-             "The job waits for group {}, which {}has {} pending member{}.", group.name,
+             "The job waits for job group {}, which {}has {} pending member{}.", group.name,
              group.closed ? "" : "is still open and ", group.pending,
              group.pending == 1 ? "" : "s"),
          group.closed
-             ? fmt::format("Wait, or see {}.", at.command("group show " + name))
+             ? fmt::format("Wait, or see {}.", at.command("job-group show " + name))
              : fmt::format(
-                   "Once it has all its members, run {}.", at.command("group close " + name)),
+                   "Once it has all its members, run {}.", at.command("job-group close " + name)),
          {{"job group", group.name},
           {"state", std::string(job_group_state(group))},
           {"pending", std::to_string(group.pending)},
@@ -145,8 +145,8 @@ void add_failed_parents(const Situation& at, Reasons& reasons) {
         else if (parent.state == "failed")
             reason.fix = fmt::format(
                 "Find the failed members with {}. Redriving them revives this job too, and so does {}.",
-                at.command("group show " + shell_operand(parent.name)),
-                at.command("group remove " + shell_operand(parent.name) + " ID"));
+                at.command("job-group show " + shell_operand(parent.name)),
+                at.command("job-group remove " + shell_operand(parent.name) + " ID"));
         reasons.push_back(std::move(reason));
     }
 }

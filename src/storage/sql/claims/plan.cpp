@@ -39,7 +39,7 @@ struct StatementList {
         add_all(n, p.from_head, p.after_cursor, p.next_priority);
     }
     void add(Name n, const RecursiveFifoGroupScan& p) {
-        add_all(n, p.from_first, p.after_job_group);
+        add_all(n, p.from_first, p.after_fifo_group);
     }
     void add(Name n, const PagedFifoGroupScan& p) { add_all(n, p.page, p.last_of_page); }
     void add(Name n, const SequencePlan& p) { add_all(n, p.setup, p.first_jobs, p.lease); }

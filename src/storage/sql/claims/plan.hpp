@@ -38,7 +38,7 @@ struct CandidateScan {
 // claimable head, in name order. On a server it also locks them for the transaction.
 struct RecursiveFifoGroupScan {
     Statement from_first;
-    Statement after_job_group; // starts after Parameter::queue
+    Statement after_fifo_group; // starts after Parameter::queue
 };
 struct PagedFifoGroupScan {
     Statement page; // examines one page of groups after Parameter::queue; NULL: the first page

@@ -1,6 +1,7 @@
 // The SQL of unique jobs. The jobs of a key have a rank, which is stored in the column unique_slot.
-// A unique index on (rank, key, queue) admits one job to each rank of a key, and claims take no job whose rank is above 0. Two jobs of a key therefore never run at once,
-// whatever publishers and workers do.
+// A unique index on (rank, key, queue) admits one job to each rank of a key, and claims take no job
+// whose rank is above 0. Two jobs of a key therefore never run at once, whatever publishers and
+// workers do.
 //
 //   NULL       the job has no key, or has ended
 //   0          the job holds its key

@@ -9,7 +9,7 @@
 namespace rowq::detail::sql {
 
 // The SET list that marks a job as done or dead, in a table that keeps such jobs. `may_block`: a dead
-// job may block its group, although the description does not say so.
+// job may block its FIFO group, although the description does not say so.
 [[nodiscard]] Sql set_finished(const TableSql& t, Status status, bool may_block = false);
 
 // How a job ends without an outcome: it is cancelled, expires or is deleted.

@@ -10,8 +10,8 @@
 
 namespace rowq::detail::sql {
 
-// The owner of a promise is one of these prefixes, followed by a job's id or a name. Its column is
-// named scope.
+// A promise belongs to a job, a job's steps, an event, a signal or a job group. Its *owner* names
+// that: one of these prefixes, followed by an id or a name. The column is named scope.
 namespace owner {
 inline constexpr std::string_view job = "job:", steps = "steps:", event = "event:",
                                   job_group = "group:", signal = "signal:",

@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 // Selects the promises of the groups whose names follow `after`, in name order.
 [[nodiscard]] Statement select_groups(
     const WorkflowSql& w, const std::string& after, bool only_open, std::size_t limit);
-// Selects the owners of a group's members that are pending or may have been redriven, newest first.
+// Selects, as owners, the members of a job group that are pending or may have been redriven, newest first.
 [[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
 
 // Selects a job's steps, newest first: the name, the beginning of the value, whether there is a

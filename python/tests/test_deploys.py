@@ -1,6 +1,7 @@
 """New releases, the documented database users, and the commands that start workers."""
 
 import contextlib
+import json
 import re
 import uuid
 from pathlib import Path
@@ -35,6 +36,25 @@ def test_a_renamed_schedule_runs_under_one_name_and_a_removed_one_stops(url):
             eventually(lambda: sum(one > max(times("removed")) for one in times("renamed")) > 1)
     assert len(times("renamed")) == len(set(times("renamed")))
     assert "before" not in command("rowq", "schedule", "ls")
+
+
+def test_a_replaced_process_of_the_old_release_leaves_the_new_limit(start, app):
+    Path("old.py").write_text("""
+import rowq
+app = rowq.App()
+app.task(lambda: None, kind="task")
+app.limit(concurrency=1)
+""")
+    start("rowq-worker", "old", "--max-jobs", 1)
+    old_task = app.external("task").using(keep_result=True)
+    old_task.push().result(SOON)
+    newer = rowq.App()
+    newer.task(lambda: None, kind="other", queue="other")
+    newer.limit(concurrency=2)
+    drain(newer)
+    for _ in range(2):  # the second runs in a process that has started since
+        old_task.push().result(SOON)
+    assert json.loads(command("rowq", "--json", "limit"))["concurrency"] == 2
 
 
 @pytest.fixture

@@ -26,7 +26,7 @@ def test_the_tutorial(start, monkeypatch):
 
 
 @pytest.mark.parametrize("name", sorted(path.name for path in EXAMPLES.glob("guides/*.py")))
-def test_an_example_of_the_guides(name, monkeypatch):
+def test_an_example_of_the_guides(name, url, monkeypatch):
     """Each runs on SQLite in an empty folder, and checks its own result."""
     monkeypatch.delenv("ROWQ_DB")
     shutil.copy(EXAMPLES / "guides" / name, ".")

@@ -175,6 +175,17 @@ TEST_P(Schedules, keep_their_state_under_a_new_name) {
     EXPECT_EQ(admin().schedules().schedules.size(), 2U);
 }
 
+TEST_P(Schedules, get_their_definition_back_from_a_release_that_has_ended) {
+    auto changed = rare();
+    changed.payload = "new";
+    const auto newer = declaring_broker({changed});
+    declaring_broker({rare()}).stop(); // a process of the old release restarts during the deploy
+    make_due();
+    ASSERT_TRUE(eventually([&] { return count() == 1; }));
+    EXPECT_EQ(count("payload = 'new'"), 1);
+    EXPECT_EQ(stored().schedule, changed);
+}
+
 TEST_P(Schedules, of_a_withdrawn_release_are_taken_back_or_retired) {
     const auto older = declaring_broker({rare()});
     auto renamed = rare();

@@ -1,7 +1,9 @@
 // Workflow code as a user would write it: caught failures, parallel steps, races, signals and repairs.
 #include "contract/workflow_fixture.hpp"
+#include "support/relay_to.hpp"
 
 #include <future>
+#include <list>
 
 namespace rowq::test { namespace {
 
@@ -156,6 +158,47 @@ TEST_P(DurableStepsOnLocks, that_wait_hold_no_lock_and_no_transaction) {
     gate.open();
     ASSERT_TRUE(becomes(1, JobState::waiting));
     EXPECT_TRUE(eventually([&] { return rows(holders) == 0; }));
+}
+
+class DurableStepsOnPostgres : public DurableSteps {};
+ROWQ_CASES(DurableStepsOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(DurableStepsOnPostgres, are_not_repeated_for_an_outage_that_their_lease_outlasts) {
+    RelayTo relay(database());
+    std::atomic<int> refusals = 0;
+    const auto refuse = [&](NewConnection&) {
+        if (refusals > 0 && refusals-- > 0) throw std::runtime_error("the server is restarting");
+    };
+    push("x");
+    Broker worker(relay.url(), options().on_connect(refuse));
+    worker.subscribe(table, "q", [&](Text, const Delivery& delivery) {
+        Workflow(delivery).step("charge", [&] {
+            if (note("charge") == 0) refusals = 6, relay.cut();
+        });
+    });
+    worker.start();
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "charge");
+}
+
+TEST_P(DurableStepsOnPostgres, that_sleep_are_not_woken_by_every_process) {
+    constexpr int processes = 8, jobs = 8;
+    session().run(
+        "CREATE SEQUENCE updates; CREATE FUNCTION count_update() RETURNS trigger LANGUAGE plpgsql AS"
+        " $$BEGIN PERFORM nextval('updates'); RETURN NULL; END$$; CREATE TRIGGER count_update"
+        " BEFORE UPDATE ON rowq_waits EXECUTE FUNCTION count_update()");
+    const auto nap = [](Text number, const Delivery& delivery) {
+        Workflow(delivery).sleep("nap", 4s + 300ms * std::stoi(number));
+    };
+    std::list<Broker> fleet;
+    for (int i = 0; i < processes; ++i) {
+        fleet.emplace_back(broker()).subscribe(table, "q", nap);
+        fleet.back().start();
+    }
+    for (const auto& result : results_of(push_numbers(jobs))) EXPECT_EQ(result.state, done);
+    EXPECT_LE(session().number("SELECT last_value FROM updates"), 4 * jobs);
 }
 
 // So many steps end at once that they share their statements.

@@ -7,7 +7,7 @@ MAKEFLAGS += --no-print-directory
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides test-model test-clusters test-citus demo-ui docs format clean help install package test-package \
 	wheel test-python test-python-slow test-nats test-relay test-postgres-lease test-subproject \
-	check-newest coverage test-python-versions test-python-asan test-posix check-portable dist test-dist
+	check-newest coverage test-python-versions test-python-asan test-posix check-portable dist test-dist trial
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -186,6 +186,10 @@ soak:  ## inject random faults in all cells at once for 30 minutes; SECONDS=300 
 	@tools/setup test
 	@tools/build dev rowq_soak
 	@tools/servers run -- tests/soak/run --seconds $(or $(SECONDS),1800) "$$ONLY"
+
+trial:  ## run a shop on the files of `make dist` through deploys and faults for an hour; SECONDS=240 changes that
+	@tools/setup trial
+	@tests/trial/run $(SECONDS)
 
 fuzz:  ## run each fuzzer for SECONDS=60; ONLY=regex selects fuzzers
 	@tools/setup check

@@ -47,7 +47,7 @@ def judge(name, violations):
 
 def summarise(record):
     def counted(names):
-        return ", ".join(f"{count} {name}" for name, count in Counter(names).items())
+        return ", ".join(f"{name} ({count})" for name, count in Counter(names).items())
 
     def repeats(keys):
         return len(keys) - len(set(keys))
@@ -61,7 +61,8 @@ def summarise(record):
     cpu = {one["pid"]: one["cpu"] for sample in record["samples"] for one in sample["processes"]}
     cores = sum(cpu.values()) / (record["rest"]["time"] - record["start"])
     print(f"length   {record['end'] - record['start']:.0f} s; the shop has used {cores:.2f} cores")
-    print(f"faults   {counted(fault['name'] for fault in record['faults'])}")
+    faults = counted(fault["name"] for fault in record["faults"])
+    print(textwrap.fill(f"faults   {faults}", 118, subsequent_indent=" " * 9))
     print(f"orders   {counted(order['answer'] for order in record['orders'])}")
     print(f"sagas    {counted(order['state'] for order in tables['order'])}", end="; ")
     print(f"the slowest order has taken {slowest:.0f} s")
@@ -75,7 +76,7 @@ def summarise(record):
 def complaints(lines):
     """Counts rowq's warnings and errors, without what differs between their repetitions."""
     found = (re.search(r"(?:warning|error|ERROR rowq): (?!\w+: error)(.*)", line) for line in lines)
-    texts = (re.sub(r"postgresql://\S+|\(table.*?; ", "", match[1]) for match in found if match)
+    texts = (re.sub(r'postgresql://\S+|table "\w+".*?; ', "", match[1]) for match in found if match)
     return Counter(" ".join(re.sub(r"\d+", "N", text).split()) for text in texts)
 
 

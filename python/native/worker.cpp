@@ -45,7 +45,9 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     }
     const auto& config = settings_.plan.config;
     for (const auto& entry : settings_.plan.subscriptions) subscribe(entry);
-    for (const auto& entry : config.limits) Admin(*broker_, table).declare_limit(entry.limit);
+    for (const auto& entry : config.limits) {
+        if (settings_.declares_limits) Admin(*broker_, table).declare_limit(entry.limit);
+    }
     for (const auto& entry : config.schedules) broker_->schedule(table, entry.schedule);
     for (const auto& schedule : settings_.schedules) {
         if (!engine_->test_broker()) broker_->schedule(table, schedule);

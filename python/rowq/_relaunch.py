@@ -24,16 +24,19 @@ class Launcher:
         self._options = options
         self._folder, self._environment = os.getcwd(), dict(os.environ)
 
-    def start_supervised(self, slot: int, channel: int) -> subprocess.Popen[bytes]:
-        return self._start(slot, channel, stdin=subprocess.DEVNULL, process_group=0)
+    def start_supervised(
+        self, slot: int, is_replacement: bool, channel: int
+    ) -> subprocess.Popen[bytes]:
+        role = {"slot": slot, "is_replacement": is_replacement}
+        return self._start(role, channel, stdin=subprocess.DEVNULL, process_group=0)
 
     def start_reloaded(self, channel: int) -> subprocess.Popen[bytes]:
         """In a session of its own, it gets Ctrl-C only once, and a debugger can still read."""
-        return self._start(None, channel, start_new_session=True)
+        return self._start({"slot": None}, channel, start_new_session=True)
 
-    def _start(self, slot: int | None, channel: int, **more: Any) -> subprocess.Popen[bytes]:
-        role = json.dumps(self._options | {"slot": slot, "channel": channel})
-        environment = self._environment | {_VARIABLE: role}
+    def _start(self, role: dict[str, Any], channel: int, **more: Any) -> subprocess.Popen[bytes]:
+        options = json.dumps(self._options | role | {"channel": channel})
+        environment = self._environment | {_VARIABLE: options}
         return subprocess.Popen(
             self._command, cwd=self._folder, env=environment, pass_fds=[channel], **more
         )

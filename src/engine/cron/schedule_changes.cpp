@@ -66,6 +66,13 @@ bool is_foreign(const ScheduleInfo& info, const Declarations& own) {
     return info.declared && !own.contains(info.schedule.name);
 }
 
+// Whether another release has declared the schedule under the same name, but differently.
+bool has_foreign_definition(const StoredSchedule& stored, const Declarations& own) {
+    const auto found = own.find(stored.info.schedule.name);
+    return stored.info.declared && stored.is_readable && found != own.end() &&
+           found->second != stored.info.schedule;
+}
+
 // Returns false if the name is taken, or the schedule is no longer `former`.
 bool rename_schedule(ScheduleStore& store, const Schedule& former, const std::string& name) {
     return until_uncontended([&]() -> std::optional<bool> {
@@ -174,6 +181,14 @@ std::optional<std::string> follow_rename(
     return std::nullopt;
 }
 
+bool restore_definition(
+    ScheduleStore& store, const JobsOf& jobs_of, const Declarations& own,
+    const StoredSchedule& stored) {
+    if (!has_foreign_definition(stored, own)) return false;
+    const auto& schedule = own.at(stored.info.schedule.name);
+    return save(store, jobs_of(schedule), schedule, true) == ScheduleChange::updated;
+}
+
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
     return until_uncontended([&]() -> std::optional<bool> {
         const auto reading = find_existing(store, name);
@@ -209,14 +224,15 @@ std::optional<Id> run_now(
 // Everything is decided before the transaction, which keeps it short. That is safe, because the
 // transaction does nothing unless the row is still the one that was read.
 Advanced run_if_due(
-    ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
-    const std::string& name, const Clock& clock, const Declarations& own) {
+    ScheduleStore& store, const JobsOf& jobs_of, const std::string& name, const Clock& clock,
+    const Declarations& own) {
     const auto reading = store.find_to_change(name);
     if (reading.found.empty()) return {};
     const auto& stored = reading.found.front();
     const auto first = stored.info.next_run;
     if (!first || (*first > reading.now && !stored.is_readable)) return {};
-    if (is_foreign(stored.info, own)) return {.is_foreign = *first <= reading.now};
+    if (is_foreign(stored.info, own) || has_foreign_definition(stored, own))
+        return {.is_foreign = *first <= reading.now};
 
     const auto& schedule = readable_schedule(stored);
     const Timing timing(schedule);

@@ -4,6 +4,9 @@
 // A schedule that is removed from the code must stop. But a starting process cannot delete those
 // that it does not know: they may belong to another program, or to a release that outlives this one.
 // So nothing is deleted, and a declared schedule is run only by the processes that declare it.
+//
+// The same goes for each definition of a schedule. The last process to start has stored its own, and
+// that may have been one of an old release, which restarted during a deploy.
 #pragma once
 
 #include "engine/cron/schedule_store.hpp"
@@ -20,6 +23,8 @@ namespace rowq::detail::cron {
 
 // The schedules that this process declares for a table, by name.
 using Declarations = std::map<std::string, Schedule>;
+// Returns the object that inserts the jobs of a schedule.
+using JobsOf = std::function<const ScheduledJobs&(const Schedule&)>;
 
 // Returns the error with the schedule's name in front of its text.
 [[nodiscard]] Error about_schedule(const Error& error, std::string_view name);
@@ -35,6 +40,12 @@ ScheduleChange save(
 [[nodiscard]] std::optional<std::string> follow_rename(
     ScheduleStore& store, const Declarations& own, const ScheduleInfo& former);
 
+// Stores this process's definition again, if `stored` has another one under a name of `own`. Call it
+// once the processes with that definition have left a run untaken. Returns true if it has done so.
+[[nodiscard]] bool restore_definition(
+    ScheduleStore& store, const JobsOf& jobs_of, const Declarations& own,
+    const StoredSchedule& stored);
+
 // These throw `invalid_config` if there is no such schedule.
 // Returns false if the schedule was in that state already.
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused);
@@ -45,13 +56,13 @@ struct Advanced {
     bool by_this_call = false; // false: another process has done it or is doing it
     std::string queue = {};
     std::size_t jobs = 0;    // that were added to `queue`
-    bool is_foreign = false; // it is due, but only other processes declare it
+    bool is_foreign = false; // it is due, but only other processes declare it in this form
 };
 // Enqueues the jobs for the runs that are due, and moves the schedule's next run past them.
 // Also moves that run back if the database's clock has gone back.
 [[nodiscard]] Advanced run_if_due(
-    ScheduleStore& store, const std::function<const ScheduledJobs&(const Schedule&)>& jobs_of,
-    const std::string& name, const Clock& clock, const Declarations& own = {});
+    ScheduleStore& store, const JobsOf& jobs_of, const std::string& name, const Clock& clock,
+    const Declarations& own = {});
 
 // Whether the schedule skips its runs because its latest job is unfinished. `stored` must come from
 // ScheduleStore::find_to_change(). `now` is the time by the workers' clock.

@@ -171,15 +171,16 @@ std::vector<UpcomingRun> ScheduleRunner::review() try {
     return {};
 }
 
+const ScheduledJobs& ScheduleRunner::jobs_of(const Schedule& schedule) {
+    const TableSpec& table = callbacks_.description(schedule);
+    return jobs_.try_emplace(&table, store_.database(), table, callbacks_.effects, store_.limits())
+        .first->second;
+}
+
 // If the reply to the commit is lost, the next reading of the row shows what happened.
 bool ScheduleRunner::attempt(const UpcomingRun& due) try {
-    const auto jobs_of = [this](const Schedule& schedule) -> const ScheduledJobs& {
-        const TableSpec& table = callbacks_.description(schedule);
-        return jobs_
-            .try_emplace(&table, store_.database(), table, callbacks_.effects, store_.limits())
-            .first->second;
-    };
-    const auto advanced = run_if_due(store_, jobs_of, due.name, clock_, declared_);
+    const auto advanced = run_if_due(
+        store_, std::bind_front(&ScheduleRunner::jobs_of, this), due.name, clock_, declared_);
     blocked_tries_.erase(due.name);
     if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
@@ -197,13 +198,20 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     return !is_outage(error);
 }
 
-// The release that has renamed a schedule may have been withdrawn. Retiring only informs operators:
+// The release that has renamed or changed a schedule may have been withdrawn. Retiring only informs operators:
 // the run stays due for a process that declares the schedule.
 void ScheduleRunner::take_over_or_retire(const UpcomingRun& due) {
     for (const auto& stored : store_.find(due.name).found) {
-        if (const auto renamed = follow_rename(store_, declared_, stored.info))
+        if (restore_definition(
+                store_, std::bind_front(&ScheduleRunner::jobs_of, this), declared_, stored))
+            callbacks_.warn(fmt::format(
+                "schedule \"{}\" has this process's definition again, because no running process declares the stored one",
+                printable(due.name)));
+        else if (const auto renamed = follow_rename(store_, declared_, stored.info))
             callbacks_.warn(*renamed);
-        else if (stored.info.error.empty() && !stored.info.retired && store_.retire(due))
+        else if (
+            !declared_.contains(due.name) && stored.info.error.empty() && !stored.info.retired &&
+            store_.retire(due))
             warn_once(fmt::format(
                 "schedule \"{}\" is retired, because no running process declares it",
                 printable(due.name)));

@@ -2,10 +2,12 @@
 
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/reader.hpp"
+#include "foundation/base/backoff.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <thread>
 
 namespace rowq::detail::workflow {
 
@@ -242,9 +244,25 @@ Effects Recorder::statements_to_store(Record& record) {
     return changes;
 }
 
-// The work is done, so a step is stored even if its job has to stop.
+// The work is done, so a step is stored even if its job has to stop. Giving up would repeat that work,
+// so an outage is waited out, as for an ack, until the job has to stop. If the reply to an earlier
+// try was lost, the next one finds the stored value.
 std::optional<std::string> Recorder::store(Record& record) {
+    constexpr Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1)};
     const auto changes = statements_to_store(record);
+    for (int tries = 1;; ++tries) try {
+            return try_to_store(record, changes);
+        } catch (const Error& error) {
+            const bool is_unreachable = error.code() == ErrorCode::connect ||
+                                        error.connection_lost() ||
+                                        error.cause() == ErrorCause::read_only;
+            const auto job = job_.lock();
+            if (!is_unreachable || !job || job->must_stop()) throw;
+            std::this_thread::sleep_for(backoff.delay(tries));
+        }
+}
+
+std::optional<std::string> Recorder::try_to_store(Record& record, const Effects& changes) {
     const bool is_stored = changes.size() == 1 && store_if_job_may_go_on(record);
     if (!is_stored && store_.write(changes).back().affected == 0) return first_value(record);
     stored(record);

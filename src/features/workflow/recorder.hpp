@@ -70,6 +70,7 @@ private:
     void add_cutoffs(Journal::Changes& changes);
     void reject_skipped_compensation();
     void check_stop_in_database();
+    [[nodiscard]] std::optional<std::string> try_to_store(Record& record, const Effects& changes);
     [[nodiscard]] bool store_if_job_may_go_on(const Record& record);
 
     Store& store_;

@@ -17,6 +17,9 @@ using sql::WorkflowSql;
 namespace {
 
 constexpr auto agenda_interval = 1s;
+// The maintainer has polled within this time, so it knows of a wait that is longer. It is also how
+// long the other processes leave a timeout to it.
+constexpr auto maintainer_delay = 2 * agenda_interval;
 constexpr auto sweep_interval = 5s;
 constexpr auto pruning_interval = 10s;
 
@@ -59,7 +62,9 @@ Resolver::Resolver(
 void Resolver::notify(std::optional<Timestamp> timeout) {
     const std::lock_guard lock(mutex_);
     if (!std::exchange(is_notified_, true)) resolving_.wake(next_pass_);
-    if (timeout) next_timer_ = std::min(next_timer_, *timeout);
+    if (!timeout || *timeout > store_->now() + maintainer_delay) return;
+    own_timers_.insert(*timeout);
+    next_timer_ = std::min(next_timer_, *timeout);
 }
 
 void Resolver::write_soon(claim::Effect statement) {
@@ -120,7 +125,8 @@ Resolver::Time Resolver::resolve_due(Time now) {
     bool has_more = false;
     const bool succeeded = attempt("wake waiting jobs", [&] {
         if (!is_usable(now)) return;
-        if ((polls && poll()) || is_notified) has_more = consume_wakeups();
+        if ((polls && poll(agenda_.poll().maintains())) || is_notified)
+            has_more = consume_wakeups();
     });
     if (polls) agenda_.repeat(&resolving_);
     const auto ended = Time::clock::now();
@@ -137,12 +143,15 @@ Resolver::Time Resolver::resolve_due(Time now) {
     return std::min(agenda_.deadline(), ended + until_timer);
 }
 
-bool Resolver::poll() {
+bool Resolver::poll(bool checks_all_timeouts) {
     register_dead_letter_tables();
     std::unique_lock lock(mutex_);
     // The poll's answer may be older than the wait that has set the timer.
-    if (next_timer_ <= store_->now()) {
-        next_timer_ = Timestamp::max();
+    const auto began = store_->now();
+    const bool has_own_timeout = !own_timers_.empty() && *own_timers_.begin() <= began;
+    own_timers_.erase(own_timers_.begin(), own_timers_.upper_bound(began));
+    if (next_timer_ <= began) {
+        next_timer_ = own_timers_.empty() ? Timestamp::max() : *own_timers_.begin();
         agenda_.withdraw();
     }
     lock.unlock();
@@ -155,6 +164,9 @@ bool Resolver::poll() {
     const auto now = store_->now(), next_wakeup = time_at(0);
     auto next_check = time_at(1);
     if (!sql::can_wait(store_->statements().table())) return false;
+    if (!checks_all_timeouts && !(has_own_timeout && next_check <= now) &&
+        next_check > now - maintainer_delay)
+        next_check = Timestamp::max();
     if (next_check <= now && !attempt("check the timeouts of waits", [&] { check_timeouts(); }))
         next_check = Timestamp::max();
     bool is_due = next_wakeup <= now;
@@ -294,7 +306,7 @@ void Resolver::catch_up() {
     if (!is_usable(Time::clock::now())) return;
     agenda_.withdraw();
     for (auto before = SIZE_MAX; std::exchange(before, changes_) != changes_;) {
-        for (bool has_more = poll(); has_more;) has_more = consume_wakeups();
+        for (bool has_more = poll(true); has_more;) has_more = consume_wakeups();
     }
     prune_promises(*store_, oldest_job_);
 }

@@ -2,7 +2,8 @@
 //
 // Once a second, the table's poll asks whether anything is due. While nothing is, that is all:
 // - Wake-ups. The process that locks one consumes it. A worker that has committed one does so at once.
-// - Timeouts of waits.
+// - Timeouts of waits. The process that maintains the table acts on each, and the process that has
+//   begun a short wait acts on that one. The others step in only if a timeout is overdue.
 // - The sweep, which finds what plain SQL has changed without leaving a wake-up. The process that
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
@@ -49,7 +50,7 @@ private:
     [[nodiscard]] Time resolve_due(Time now);
 
     // These three return true if wake-ups may be due.
-    [[nodiscard]] bool poll();
+    [[nodiscard]] bool poll(bool checks_all_timeouts);
     [[nodiscard]] bool consume_wakeups();
     [[nodiscard]] bool sweep(const std::optional<std::string>& position);
 
@@ -74,7 +75,9 @@ private:
     Effects unwritten_;
     Time next_pass_ = {};
     Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
-    std::set<std::string_view> failing_;      // actions
+    // Timeouts that this process has set, and that the maintainer's poll may learn of too late.
+    std::set<Timestamp> own_timers_;
+    std::set<std::string_view> failing_; // actions
 
     runtime::Service resolving_, pruning_;
 };

@@ -39,8 +39,13 @@ def throughput(report, column):
 
 
 def fleet(report, case, figure):
-    """Returns one figure of a fleet workload, by library."""
-    return {FLEET_SYSTEMS[name]: median(cell) for name, cell in column_of(report, FLEET, case, figure).items()}
+    """Returns one figure of a fleet workload, by library.
+
+    A library that has not kept up with the jobs is left out, because it would look cheap.
+    """
+    rates = {name: median(cell or "0") for name, cell in column_of(report, FLEET, case, "jobs/s").items()}
+    return {FLEET_SYSTEMS[name]: median(cell) for name, cell in column_of(report, FLEET, case, figure).items()
+            if rates[name] >= 0.9 * max(rates.values())}
 
 
 def comparisons(report, heading):

@@ -106,6 +106,7 @@ struct SinkOptions {
     std::string cert_file = {};   ///< a PEM client certificate
     std::string key_file = {};    ///< its private key. Default: in `cert_file`
     std::chrono::milliseconds timeout{10'000}; ///< for connecting and for confirms: 100 ms to 1 h
+
     /// Acks a job even if no queue receives its message, which is then lost. Default: the job waits
     /// for a queue. Only rabbitmq() accepts it.
     bool allow_unroutable = false;

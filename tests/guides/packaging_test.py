@@ -19,7 +19,8 @@ class Packaging(unittest.TestCase):
     def test_man_pages_are_valid_and_list_every_option(self):
         for page in (self.folder / "man/man1").iterdir():
             run("mandoc", "-T", "lint", "-W", "warning", page)
-            usage = run(ROWQ, *page.stem.split("-", 2)[1:], "--help").stdout
+            command = re.search(r"SYNOPSIS\nrowq([^[]*)", page.read_text())[1].replace(r"\-", "-")
+            usage = run(ROWQ, *command.split(), "--help").stdout
             for option in re.findall(r"(?m)^  (--[\w-]+)", usage):
                 self.assertIn(r"\fB" + option.replace("-", r"\-"), page.read_text(), page.name)
 

@@ -30,8 +30,13 @@ class Upgrade:
         return process
 
     def upgrade(self):
-        for line in support.code_blocks(PAGE, "sh")[0].splitlines():
-            self.rowq("owner", *line.split()[1:])
+        *changes, doctor = (line.split()[1:] for line in support.code_blocks(PAGE, "sh")[0].splitlines())
+        for command in changes:
+            self.rowq("owner", *command)
+        report = self.rowq("owner", *doctor, check=False).stdout
+        self.assertIn("checks:", report)
+        # The test servers do not wait for the disk.
+        self.assertNotRegex(report, "(?m)^(error|warning) (?!unsafe_durability)")
 
     def test_old_and_new_workers_refuse_each_other(self):
         old = self.start(PREVIOUS, "work", "--exec", "cat")

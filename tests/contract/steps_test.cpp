@@ -130,21 +130,18 @@ ROWQ_CASES(DurableStepsOnLocks, cases_where([](const Case& c) {
            }));
 
 TEST_P(DurableStepsOnLocks, do_not_start_after_the_connection_of_the_lock_has_closed) {
+    RelayTo relay(database());
     push("x");
-    work(
-        [&](Text, const Delivery& delivery) {
-            if (++runs > 1) return;
-            const Workflow flow(delivery);
-            slow_step(flow);
-            step(flow, "next");
-        },
-        1);
-    ASSERT_TRUE(reaches("slow"));
-    session().run("SELECT pg_terminate_backend(pid) FROM " + holders);
-    ASSERT_TRUE(eventually([&] { return rows(holders) == 0; }));
-    gate.open();
+    Broker worker(relay.url(), options());
+    worker.subscribe(table, "q", [&](Text, const Delivery& delivery) {
+        if (++runs > 1) return;
+        const Workflow flow(delivery);
+        flow.step("cut", [&] { note("cut"), relay.cut(); });
+        step(flow, "next");
+    });
+    worker.start();
     EXPECT_EQ(fate(), done);
-    EXPECT_EQ(trace(), "slow");
+    EXPECT_EQ(trace(), "cut");
 }
 
 TEST_P(DurableStepsOnLocks, that_wait_hold_no_lock_and_no_transaction) {

@@ -1,5 +1,7 @@
 #include "engine/claim/disconnect_monitor.hpp"
 
+#include "foundation/platform/socket_options.hpp"
+
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -43,6 +45,12 @@ void DisconnectMonitor::unwatch(WatchId id, bool closed) noexcept {
     if (found == watched_.end()) return;
     sockets_->unwatch(id, closed ? -1 : found->second.socket);
     watched_.erase(found);
+}
+
+bool DisconnectMonitor::has_hung_up(WatchId id) noexcept {
+    const std::lock_guard lock(mutex_);
+    const auto found = watched_.find(id);
+    return found != watched_.end() && platform::has_peer_closed(found->second.socket);
 }
 
 void DisconnectMonitor::run() noexcept {

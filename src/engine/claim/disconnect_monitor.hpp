@@ -38,6 +38,8 @@ public:
 
     // Waits for any running callback and prevents further ones. Idempotent.
     void stop() noexcept;
+    // Whether the peer has closed the socket by now. Neither waits nor calls the callback.
+    [[nodiscard]] bool has_hung_up(WatchId id) noexcept;
 
 private:
     struct Watched {

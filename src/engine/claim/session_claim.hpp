@@ -29,6 +29,10 @@ public:
     void pause_watch() noexcept {
         if (watch_ != 0) monitor_->pause(watch_);
     }
+    // Asks the socket, because the monitor's thread may not have reported the disconnect yet.
+    [[nodiscard]] bool has_hung_up() const noexcept {
+        return watch_ != 0 && monitor_->has_hung_up(watch_);
+    }
     void discard() noexcept;
 
 private:
@@ -45,6 +49,7 @@ public:
         Content&& content, WatchedSession session, const std::function<void(const Id&)>& on_lost);
     ~SessionClaim() override;
 
+    bool ended(Timestamp) override { return session_.has_hung_up(); }
     void open_transaction() override;
     void free_resources() noexcept override;
 

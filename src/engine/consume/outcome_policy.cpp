@@ -250,7 +250,7 @@ bool OutcomePolicy::is_interrupted(const Job& job) const {
            !job.timed_out() && job.signal().observed();
 }
 
-// A lease can run out unnoticed while its process is suspended.
+// A lease can run out, and the connection of a lock can close, before another thread reports it.
 bool OutcomePolicy::must_stop(Job& job) const {
     return shutdown_.stop_requested() || job.signal().stop_requested() ||
            job.expired(queue_.clock.now());

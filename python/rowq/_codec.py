@@ -23,9 +23,9 @@ from ._values import encode
 class Codec:
     """Converts a task's arguments and result, and the values of steps, by their annotations.
 
-    It knows [the types that pydantic knows](arguments.md). For others, pass an instance of a
-    subclass to `App` or `App.task`. A subclass must be thread safe. A missing annotation is
-    `inspect.Parameter.empty`.
+    It knows [the types that pydantic knows](../guides/python/arguments.md). For others, pass an
+    instance of a subclass to `App` or `App.task`. A subclass must be thread safe. A missing
+    annotation is `inspect.Parameter.empty`.
     """
 
     def encode(self, value: Any, annotation: Any) -> Any:

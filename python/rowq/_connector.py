@@ -33,7 +33,9 @@ _connectors: "weakref.WeakSet[Connector]" = weakref.WeakSet()
 
 
 class Connector:
-    """An app's way to its job table. [Subclass it](extending.md#connectors) to fit a framework.
+    """An app's way to its job table.
+
+    [Subclass it](../guides/python/extending.md#connectors) to fit a framework.
 
     It takes the arguments of `App`, and connects on first use, and again after a fork. `table` is
     the table's name. A subclass must be thread safe.

@@ -20,7 +20,7 @@ from ._values import Id
 
 @dataclass(frozen=True)
 class JobEvent:
-    """What a [hook](extending.md#hooks) is told about a job.
+    """What a [hook](../guides/python/extending.md#hooks) is told about a job.
 
     - `outcome`: "succeeded", "failed" if the job will be retried, "dead" or "expired".
     - `arguments`: by name. Empty if they cannot be decoded, or the job's row is gone.

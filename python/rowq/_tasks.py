@@ -69,8 +69,8 @@ class Task(Generic[P, R]):
     def prepare(self, /, *args: Any, **kwargs: Any) -> NewJob[Any]:
         """Makes a job for `App.push_many`, `App.schedule` or `Delivery.push`.
 
-        The arguments are [converted to JSON](arguments.md) by their annotations. Raises
-        `EncodeError` if one would arrive changed, and `ArgumentError` if they do not fit.
+        The arguments are [converted to JSON](../guides/python/arguments.md) by their annotations.
+        Raises `EncodeError` if one would arrive changed, and `ArgumentError` if they do not fit.
         """
         option = self._native.get
         if option("unique_key") is None and (option("on_conflict") or option("unique_window")):

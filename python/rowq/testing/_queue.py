@@ -27,9 +27,9 @@ class TestQueue:
     - `db`: a server on which to create the database. Default: a SQLite file. `url` is its address.
     - `queues`: those that no task declares, and that are first used after the first `run`.
 
-    A push that is [rolled back](../guides/python/testing.md#transactions) does not count. A `Worker`
-    that starts meanwhile runs no job, schedules do not run, and results that are kept do not
-    expire. Any thread may push, but call these methods from one.
+    A push that is [rolled back](../guides/python/testing.md#transactions) does not count.
+    A `Worker` that starts meanwhile runs no job, schedules do not run, and results that are kept do
+    not expire. Any thread may push, but call these methods from one.
     """
 
     __test__ = False

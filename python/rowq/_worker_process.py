@@ -10,6 +10,7 @@ import json
 import os
 import signal
 import socket
+import threading
 from collections.abc import Iterator
 from typing import Any
 
@@ -76,7 +77,11 @@ class WorkerProcess:
 
     @contextlib.contextmanager
     def _handling_signals(self) -> Iterator[None]:
-        os.register_at_fork(after_in_child=_restore_default_signals)
+        os.register_at_fork(
+            before=_block_stop_signals,
+            after_in_parent=_restore_signal_mask,
+            after_in_child=_restore_default_signals,
+        )
         self._set_wakeup()
         for number in STOP_SIGNALS:
             signal.signal(number, lambda *_: None)
@@ -87,8 +92,21 @@ class WorkerProcess:
             self._wakeup.close()
 
 
+_forking = threading.local()
+
+
+def _block_stop_signals() -> None:
+    """A child may get a signal at once, while it still has the worker's handler and socket."""
+    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+
+
+def _restore_signal_mask() -> None:
+    signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
+
+
 def _restore_default_signals() -> None:
     """A task's forked child must be able to die, and must not stop the worker."""
     signal.set_wakeup_fd(-1)
     for number in STOP_SIGNALS:
         signal.signal(number, signal.SIG_DFL)
+    _restore_signal_mask()

@@ -243,6 +243,7 @@ def test_slow_http_clients_keep_out_neither_probes_nor_new_processes(work, push)
 def test_a_task_may_use_a_process_pool(work, push, processes):
     work("--processes", processes)
     assert [push("pool").result(SOON) for _ in range(3)] == [[1, 2]] * 3
+    assert push("terminate_children").result(SOON) == 0
 
 
 def test_a_worker_that_cannot_start_says_why_and_exits(start, monkeypatch):

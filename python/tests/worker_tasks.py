@@ -135,6 +135,19 @@ def leak(megabytes):
         time.sleep(0.02)
 
 
+@app.task(kind="terminate_children")
+def terminate_children():
+    """Returns how many have survived a signal that came before they had run any Python code."""
+    survivors = 0
+    for _ in range(50):
+        if (child := os.fork()) == 0:
+            time.sleep(1)
+            os._exit(0)
+        os.kill(child, signal.SIGTERM)
+        survivors += os.waitpid(child, 0)[1] == 0
+    return survivors
+
+
 @app.task(kind="pool")
 def pool():
     with multiprocessing.get_context("fork").Pool(2) as children:

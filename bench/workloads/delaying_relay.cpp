@@ -32,7 +32,7 @@ std::string url_option(const std::string& url, const std::string& key) {
 } // namespace
 
 DelayingRelay::Descriptor::Descriptor(int opened) : fd(check_call(opened)) {}
-DelayingRelay::Descriptor::~platform::Descriptor() { ::close(fd); }
+DelayingRelay::Descriptor::~Descriptor() { ::close(fd); }
 
 DelayingRelay::DelayingRelay(const test::TestDatabase& database, SteadyClock::duration delay)
     : delay_(delay), listener_(::socket(AF_INET, SOCK_STREAM, 0)), epoll_(::epoll_create1(0)) {

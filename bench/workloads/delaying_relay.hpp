@@ -27,17 +27,17 @@ public:
     [[nodiscard]] long long round_trips() const noexcept { return round_trips_; }
 
 private:
-    struct platform::Descriptor {
-        explicit platform::Descriptor(int opened); // throws if `opened` is negative
-        ~platform::Descriptor();
-        platform::Descriptor(const platform::Descriptor&) = delete;
-        platform::Descriptor& operator=(const platform::Descriptor&) = delete;
+    struct Descriptor {
+        explicit Descriptor(int opened); // throws if `opened` is negative
+        ~Descriptor();
+        Descriptor(const Descriptor&) = delete;
+        Descriptor& operator=(const Descriptor&) = delete;
         const int fd;
     };
     struct Connection {
         Connection(int client_fd, int server_fd) : client(client_fd), server(server_fd) {}
-        platform::Descriptor client;
-        platform::Descriptor server;
+        Descriptor client;
+        Descriptor server;
         bool replied = true;
     };
     struct Reply {
@@ -56,8 +56,8 @@ private:
     SteadyClock::duration delay_;
     std::string server_path_;
     std::string url_;
-    platform::Descriptor listener_;
-    platform::Descriptor epoll_;
+    Descriptor listener_;
+    Descriptor epoll_;
     std::map<int, std::shared_ptr<Connection>> connections_; // by both of their descriptors
     std::deque<Reply> replies_;
     std::string buffer_ = std::string(65'536, '\0');

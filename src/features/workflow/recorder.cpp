@@ -249,6 +249,8 @@ Effects Recorder::statements_to_store(Record& record) {
 // try was lost, the next one finds the stored value.
 std::optional<std::string> Recorder::store(Record& record) {
     constexpr Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1)};
+    // About five minutes. A claim can outlive the failure, if only new connections are refused.
+    constexpr int max_tries = 300;
     const auto changes = statements_to_store(record);
     for (int tries = 1;; ++tries) try {
             return try_to_store(record, changes);
@@ -257,7 +259,7 @@ std::optional<std::string> Recorder::store(Record& record) {
                                         error.connection_lost() ||
                                         error.cause() == ErrorCause::read_only;
             const auto job = job_.lock();
-            if (!is_unreachable || !job || job->must_stop()) throw;
+            if (!is_unreachable || tries == max_tries || !job || job->must_stop()) throw;
             std::this_thread::sleep_for(backoff.delay(tries));
         }
 }

@@ -1,5 +1,6 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
 #include "commands/commands.hpp"
+#include "help_layout.hpp"
 #include "option_flags.hpp"
 #include "pid1.hpp"
 
@@ -139,6 +140,7 @@ int run(int argc, char** argv) {
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_option_flags(app, {rowq::Option::Scope::connection}, globals.connection);
     add_commands(app, globals);
+    rowq::cli::HelpLayout::apply_to(app);
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;
         if (app.got_subcommand("step") || app.got_subcommand("job")) return; // they use no database

@@ -18,7 +18,6 @@ GLIBC = "2.28"
 PREFIX = "/usr/lib/rowq"
 ROWQ_FLAGS = f"-DNDEBUG -include {Path(__file__).resolve().with_name('steady_waits.hpp')}"  # for its own sources
 COMPILED_BY_CONDA = ["openssl=3", "zlib=1", "libzlib=1", "zstd=1", "libnghttp2=1"]
-# CLI11 2.5 reflows the help, which spoils its examples and the man pages.
 HEADERS = ["nlohmann_json=3.12", "cli11=2.4", "tomlplusplus=3", "libboost-headers=1.91", "libboost-devel=1.91"]
 
 

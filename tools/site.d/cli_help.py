@@ -3,7 +3,7 @@ import re
 import subprocess
 from dataclasses import dataclass, field
 
-COLUMN = 30  # where CLI11 starts a description
+COLUMN = 30  # where cli/help_layout.hpp starts a description
 
 
 @dataclass

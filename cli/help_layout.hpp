@@ -1,0 +1,62 @@
+// Gives --help the same layout with every version of CLI11.
+//
+// Since 2.5, CLI11 reflows all text, which destroys the examples, and has other headings and columns.
+// The man pages and the shell completions are generated from the help, so they need a fixed layout.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <memory>
+#include <string>
+
+namespace rowq::cli {
+
+class HelpLayout final : public CLI::Formatter {
+public:
+    // Covers the options and the commands that `app` already has.
+    static void apply_to(CLI::App& app) {
+        app.formatter(std::make_shared<HelpLayout>());
+        app.get_formatter()->label("POSITIONALS", "Positionals");
+        if (app.get_group() == "SUBCOMMANDS") app.group("Subcommands");
+        for (auto* option : app.get_options()) {
+            if (option->get_group() == "OPTIONS") option->group("Options");
+        }
+        for (auto* command : app.get_subcommands({})) apply_to(*command);
+    }
+
+    std::string make_help(
+        const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
+        const auto usage = make_usage(app, name);
+        const auto start = usage.find(name);
+        const auto footer = app->get_footer();
+        return fmt::format(
+            "{}\nUsage: {}\n{}{}{}\n{}", app->get_description(),
+            usage.substr(start, usage.find('\n', start) - start), make_positionals(app),
+            make_groups(app, mode), make_subcommands(app, mode),
+            footer.empty() ? "" : footer + '\n');
+    }
+
+    std::string make_option(const CLI::Option* option, bool is_positional) const override {
+        return entry(
+            make_option_name(option, is_positional) + make_option_opts(option),
+            option->get_description());
+    }
+
+    std::string make_subcommand(const CLI::App* command) const override {
+        return entry(command->get_name(), command->get_description());
+    }
+
+private:
+    // The description starts on the next line if the head reaches into its column.
+    [[nodiscard]] std::string entry(const std::string& head, const std::string& description) const {
+        const auto next_line = '\n' + std::string(column_width_, ' ');
+        auto text = "  " + head;
+        text +=
+            text.size() < column_width_ ? std::string(column_width_ - text.size(), ' ') : next_line;
+        for (const char c : description) text += c == '\n' ? next_line : std::string(1, c);
+        return text + '\n';
+    }
+};
+
+} // namespace rowq::cli

@@ -2,6 +2,7 @@
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
 #include "storage/db/mysql/url.hpp"
+#include "storage/db/url.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/bridges/pqxx.hpp>
@@ -18,7 +19,10 @@ namespace rowq::test { namespace {
 
 class Bridges : public QueueTest {
 protected:
-    [[nodiscard]] const std::string& url() { return database().url(); }
+    // Other clients reject rowq's own option.
+    [[nodiscard]] std::string url() {
+        return detail::db::without_option(database().url(), "pool_mode");
+    }
     [[nodiscard]] std::string file() { return url().substr(url().find(':') + 1); }
     void expect_committed() {
         EXPECT_EQ(session().column("SELECT payload FROM jobs"), std::vector<std::string>{"kept"});

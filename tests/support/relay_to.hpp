@@ -20,11 +20,13 @@ public:
     // The connection URL that reaches the database through this relay.
     [[nodiscard]] std::string url() const { return url_with(host_and_port()); }
 
-    // The same URL with another host, or a list of hosts.
+    // The same URL with another host, or a list of hosts. Of its options, only pool_mode stays.
     [[nodiscard]] std::string url_with(const std::string& hosts) const {
         const auto user = url_.find('@') + 1;
         const auto path = url_.substr(url_.find('/', user));
-        return url_.substr(0, user) + hosts + path.substr(0, path.find('?'));
+        const auto pooling = option_of(url_, "pool_mode");
+        return url_.substr(0, user) + hosts + path.substr(0, path.find('?')) +
+               (pooling.empty() ? "" : "?pool_mode=" + pooling);
     }
 
 private:

@@ -110,6 +110,7 @@ OutputRelay::OutputRelay(Options options) : state_(std::make_shared<State>()) {
     state_->options = std::move(options);
     auto [read_end, write_end] = platform::open_pipe("a command cannot be started");
     state_->pipe = std::move(read_end);
+    // NOLINTNEXTLINE(cppcoreguidelines-prefer-member-initializer): needs the pipe above
     input_ = std::move(write_end);
     platform::set_nonblocking(state_->pipe.get());
     std::thread([state = state_] { state->copy_until_closed(); }).detach();

@@ -41,9 +41,11 @@ namespace {
 
 Watchdog::Watchdog() : first_private_fd_(platform::end_of_descriptors()) {
     auto [read_end, write_end] = platform::open_pipe("cannot create the watchdog's pipe");
+    // NOLINTBEGIN(cppcoreguidelines-prefer-member-initializer): both need the pipe above
     pipe_ = std::move(write_end);
     std::signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard exit statuses
     process_ = fork();
+    // NOLINTEND(cppcoreguidelines-prefer-member-initializer)
     if (process_ < 0)
         throw std::system_error(
             errno, std::generic_category(), "cannot start the watchdog process");

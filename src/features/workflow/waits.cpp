@@ -63,7 +63,7 @@ std::vector<JobResult> present_results(Store& store, const Names& owners) {
 std::string name_of_await(const Names& owners) {
     std::set<std::string> jobs;
     for (const auto& one : owners) jobs.insert(owner::subject(one));
-    const auto list = fmt::format("{}", fmt::join(jobs, ","));
+    auto list = fmt::format("{}", fmt::join(jobs, ","));
     constexpr std::size_t max_readable_bytes = 80;
     if (list.size() <= max_readable_bytes) return list;
     return fmt::format(

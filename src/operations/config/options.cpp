@@ -19,6 +19,7 @@ struct Declaration : Option {
     template <class T, class Member, class Use = std::nullptr_t>
     Declaration(Option about, const types::Type<T>& values, Member From::*member, Use use = {})
         : Option(std::move(about)) {
+        // NOLINTBEGIN(cppcoreguidelines-prefer-member-initializer): most belong to the base
         type = values.type;
         words = values.words;
         check = [values](std::string_view label, const OptionValue& value) {
@@ -36,6 +37,7 @@ struct Declaration : Option {
             else if constexpr (!std::is_null_pointer_v<Use>)
                 use(to, from);
         };
+        // NOLINTEND(cppcoreguidelines-prefer-member-initializer)
     }
 
     std::function<void(From&, const types::Given&)> store;

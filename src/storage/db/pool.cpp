@@ -372,6 +372,7 @@ void Pool::give_back(std::unique_ptr<Connection> connection, const ReturnToPool&
         lent_ = std::move(surplus);
         awaits_lender_ = true;
         lender_->set();
+        return;
     }
     if (way.loan != 0) return;
     if (surplus && !closed_ && !is_stale(*surplus))

@@ -22,8 +22,8 @@ Sql holds_fifo_group(const TableSql& t) {
 // The columns of the locking read: the job data and the sort key. Lease claims read the job data
 // later, because large rows can take seconds to read and the locks would block settlements.
 ResultColumns locked_columns(const TableSql& t) {
-    auto columns = t.with_sort_key(
-        t.uses(ClaimStrategy::lease) ? ResultColumns{{t.id, Output::id}} : t.job_columns());
+    const ResultColumns only_id{{t.id, Output::id}};
+    auto columns = t.with_sort_key(t.uses(ClaimStrategy::lease) ? only_id : t.job_columns());
     if (t.table.has_crash_marker()) columns.push_back(t.crashed_attempt());
     return columns;
 }

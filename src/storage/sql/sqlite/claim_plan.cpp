@@ -14,8 +14,8 @@ namespace { namespace sqlite {
 
 // Lease claims do not reread their candidates, so they select the job data here.
 ResultColumns candidate_columns(const TableSql& t) {
-    auto columns =
-        t.uses(ClaimStrategy::lease) ? t.job_columns() : ResultColumns{{t.id, Output::id}};
+    const ResultColumns only_id{{t.id, Output::id}};
+    auto columns = t.uses(ClaimStrategy::lease) ? t.job_columns() : only_id;
     if (t.uses(ClaimStrategy::advisory)) columns.push_back({t.lock_key(), Output::key});
     if (t.table.all_fifo_groups() && t.uses(ClaimStrategy::row_lock))
         columns.push_back(t.group_column());

@@ -5,6 +5,7 @@ import shutil
 import sqlite3
 import uuid
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -90,6 +91,18 @@ def test_a_worker(start):
     assert "DoesNotExist" in manage("rowq", "ls", "--state", "dead")
     worker.terminate()
     assert worker.wait(SOON) == 0
+
+
+@on("postgres")
+def test_the_options_of_connections_reach_the_migration_the_worker_and_the_cli(url):
+    Path("token").write_text(urlsplit(url).password or "unused")
+    options = {"PASSWORD_COMMAND": "touch asked; cat token", "POOL_SIZE": 3}
+    configure(f"TASKS['default']['OPTIONS'] = {options}")
+    for arguments in ("migrate", "rowq_worker --drain", "rowq stats"):
+        manage(*arguments.split())
+        Path("asked").unlink()
+    configure("TASKS['default']['OPTIONS']['ON_CONNECT'] = ['SELECT 1', 'SET ROLE nobody']")
+    assert "nobody" in manage("rowq", "stats", status=1)
 
 
 def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():

@@ -17,6 +17,7 @@ from django.db.backends.signals import connection_created
 import rowq
 
 from ._compat import task_backends
+from ._options import connection_options
 from ._urls import following_tests, url_of
 
 R = TypeVar("R")
@@ -39,7 +40,10 @@ class DjangoConnector(rowq.Connector):
         self._lent: list[Any] = []  # the connections of a test that is running jobs
         self._pools = _PoolSizes()
         super().__init__(
-            table=table_in(self.options)[1], order=self.options.get("ORDER"), create_tables=False
+            table=table_in(self.options)[1],
+            order=self.options.get("ORDER"),
+            create_tables=False,
+            **connection_options(self.options),
         )
 
     @property

@@ -1,4 +1,4 @@
-"""The options of a backend and of a single task, and what they mean to `App.task`."""
+"""The options of a backend and of a single task, and what they mean to an `App`."""
 
 import hashlib
 from collections.abc import Callable, Sequence
@@ -8,7 +8,16 @@ from typing import Any, Literal, TypedDict
 import rowq
 
 TASK_DEFAULTS = {"KEEP_RESULT", "MAX_ATTEMPTS", "BACKOFF", "TIMEOUT"}
-BACKEND_OPTIONS = {"DATABASE", "URL", "TABLE", "ORDER", "IMPORTS", *TASK_DEFAULTS}
+CONNECTION_OPTIONS = {
+    "PASSWORD_COMMAND",
+    "ON_CONNECT",
+    "POOL_SIZE",
+    "CONNECT_TIMEOUT",
+    "STATEMENT_TIMEOUT",
+}
+BACKEND_OPTIONS = (
+    {"DATABASE", "URL", "TABLE", "ORDER", "IMPORTS"} | TASK_DEFAULTS | CONNECTION_OPTIONS
+)
 _KEY_OPTIONS = {"partition_key", "unique_key", "on_conflict", "unique_window"}
 _MAX_KEY_BYTES = 255
 
@@ -25,6 +34,10 @@ class Options(TypedDict, total=False):
     unique_key: str | Callable[..., object]
     on_conflict: Literal["keep", "replace", "follow"]
     unique_window: float | timedelta
+
+
+def connection_options(backend: dict[str, Any]) -> dict[str, Any]:
+    return {name.lower(): backend[name] for name in backend.keys() & CONNECTION_OPTIONS}
 
 
 def task_options(

@@ -7,6 +7,7 @@ from typing import Any
 from django.core.management.base import BaseCommand
 
 from rowq.django import get_app
+from rowq.django._registry import registry_of
 
 
 class Command(BaseCommand):  # type: ignore[misc]
@@ -20,5 +21,14 @@ class Command(BaseCommand):  # type: ignore[misc]
     def handle(self, **options: Any) -> None:
         connector = get_app(options["backend"]).connector
         os.environ["ROWQ_DB"] = connector.url()  # other users can see a command line
-        sys.argv[1:] = ["--table", connector.table, *options["command"]]
+        login = _login_flags(registry_of(options["backend"]).connector.options)
+        sys.argv[1:] = ["--table", connector.table, *login, *options["command"]]
         distribution("rowq").entry_points.select(group="console_scripts")["rowq"].load()()
+
+
+def _login_flags(backend: dict[str, Any]) -> list[str]:
+    """The pool size and the timeouts are left out, because they are tuned for the application."""
+    flags = [f"--on-connect={statement}" for statement in backend.get("ON_CONNECT") or ()]
+    if command := backend.get("PASSWORD_COMMAND"):
+        flags.append(f"--password-command={command}")
+    return flags

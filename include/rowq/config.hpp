@@ -80,9 +80,9 @@ struct ROWQ_API Config {
         bool all_queues = false;         ///< pass rowq::all_queues instead of `queue`
         bool row_json = false;           ///< subscribe with Table::row_json()
         std::vector<Kind> kinds = {};    ///< in the order of the file
-        std::optional<std::size_t> workers = {};       ///< with a pool: how many of its workers
+        std::optional<std::size_t> workers = {};       ///< its own workers; ignored with a pool
         std::optional<WorkerPool> worker_pool = {};    ///< one of the `[[worker_pool]]` entries
-        PoolShare share = {};                          ///< the keys `priority` and `weight`
+        PoolShare share = {};                          ///< `priority`, `weight`, `max_workers`
         std::optional<std::size_t> max_in_flight = {}; ///< jobs that are claimed at once
         std::optional<std::size_t> batch = {};         ///< needs a batch handler
         std::optional<std::chrono::milliseconds> batch_wait = {};    ///< applies with `batch`

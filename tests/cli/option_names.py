@@ -23,12 +23,12 @@ def declared(heading):
 NAMES = {
     "worker": {
         "c++ cli toml": " ".join(declared("Connections") - ONLY_IN_CONFIG),
-        "c++ toml": "priority sql weight",
+        "c++ toml": "max_workers priority sql weight",
         "c++ cli": "drain",
         # In C++, these are arguments or part of the handler.
         "cli toml": """all_queues ca_file db exec headers kind post queue row_json secret_file table
             with_parents """ + " ".join(ONLY_IN_CONFIG),
-        "c++": """batch_bytes clock dialect max_workers middleware observer on_decode_error on_failure password
+        "c++": """batch_bytes clock dialect middleware observer on_decode_error on_failure password
             destination_error readiness_check use_control_tables""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
         "toml": """cwd db_env defaults env limit relay retry_statuses route schedule

@@ -64,6 +64,19 @@ TEST_P(SeveralQueues, appear_with_their_pool_in_the_list_of_workers) {
     EXPECT_EQ(run("rowq workers --json | grep -c '\"worker_pool\":\"main\"'").out, "1\n");
 }
 
+TEST_P(SeveralQueues, may_use_the_whole_pool_unless_they_have_max_workers) {
+    folder.write("rowq.toml", R"(
+        worker_pool = [{name = 'main', workers = 5}]
+        defaults = {exec = 'true', workers = 3}
+        subscription = [
+            {queue = 'a', worker_pool = 'main'},
+            {queue = 'b', worker_pool = 'main', max_workers = 2},
+            {queue = 'c'}])");
+    const auto worker = start("exec rowq work --config rowq.toml");
+    EXPECT_TRUE(eventually(
+        [&] { return run("rowq workers | grep -o ' 0/[0-9]' | xargs").out == "0/5 0/2 0/3\n"; }));
+}
+
 TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
     const auto refused = [&](const std::string& options, const char* text) {
         const auto ended = run("rowq work --drain " + options);
@@ -74,6 +87,14 @@ TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
     refused("--exec true --queue a --queue b --all-queues", "--all-queues");
     folder.write("rowq.toml", "[[subscription]]\nexec = 'true'\nworker_pool = 'main'\n");
     refused("--config rowq.toml", "there is no [[worker_pool]]");
+    const std::string entry =
+        "[[worker_pool]]\nname = 'main'\nworkers = 4\n[[subscription]]\nexec = 'true'\n";
+    folder.write("rowq.toml", entry + "worker_pool = 'main'\nworkers = 2\n");
+    refused("--config rowq.toml", "write max_workers");
+    folder.write("rowq.toml", entry + "max_workers = 2\n");
+    refused("--config rowq.toml", "need worker_pool");
+    folder.write("rowq.toml", entry);
+    refused("--config rowq.toml", "nothing uses the worker pool main");
 }
 
 }} // namespace rowq::test

@@ -44,7 +44,7 @@ Config::Kind Config::Subscription::kind(std::string_view name) const {
 
 Subscription Config::Subscription::apply_to(rowq::Subscription target) const {
     detail::config::apply_declared(*this, target);
-    if (worker_pool) target.workers(*worker_pool, {share.priority, share.weight, workers});
+    if (worker_pool) target.workers(*worker_pool, share);
     if (sql) target.sql(*sql);
     return target;
 }

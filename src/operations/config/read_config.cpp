@@ -158,6 +158,12 @@ public:
         root.each("limit", std::bind_front(&Reader::read_limit, this));
         root.each("schedule", std::bind_front(&Reader::read_schedule, this));
         root.finish();
+        for (const auto& [name, workers] : pools_)
+            root.require(
+                is_pool_used(name),
+                fmt::format(
+                    "nothing uses the worker pool {0}: add worker_pool = \"{0}\" to a subscription or to [defaults]",
+                    name));
         return std::move(config_);
     }
 
@@ -248,6 +254,14 @@ private:
             fmt::format("worker pool {} is described twice", name));
     }
 
+    [[nodiscard]] bool is_pool_used(const std::string& name) const {
+        const auto uses = [&](const Config::Subscription& one) {
+            return one.worker_pool && one.worker_pool->name == name;
+        };
+        return uses(config_.defaults) || std::ranges::any_of(config_.subscriptions, uses) ||
+               std::ranges::any_of(config_.relays, uses);
+    }
+
     [[nodiscard]] Destination read_destination(Entry& entry) const {
         Destination to{
             entry.text("table").value_or(config_.defaults.table),
@@ -319,6 +333,10 @@ private:
                     fmt::format("there is no [[worker_pool]] with the name \"{}\"", *name));
             options.worker_pool = WorkerPool{*name, pools_.at(*name)};
         }
+        entry.require(
+            !options.worker_pool || !entry.has("workers"),
+            "a subscription in a worker pool has no workers of its own; to limit its share of the pool, write max_workers");
+        update(options.share.max_workers, read_size(entry, "max_workers", max_workers));
         update(options.share.priority, entry.number("priority", -max_count, max_count));
         update(options.share.weight, entry.number("weight", 1, max_count));
         entry.section("sql", [&](Entry& custom) {
@@ -357,8 +375,9 @@ private:
             "all_queues reads every queue: leave queue out");
         entry.require(one.batch || !entry.has("batch_wait"), "batch_wait requires batch");
         entry.require(
-            one.worker_pool || (!entry.has("priority") && !entry.has("weight")),
-            "priority and weight need worker_pool");
+            one.worker_pool ||
+                (!entry.has("priority") && !entry.has("weight") && !entry.has("max_workers")),
+            "priority, weight and max_workers need worker_pool");
     }
 
     // Of [defaults], only the table applies: its timeouts, attempts and secrets are meant for handlers.

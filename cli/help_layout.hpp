@@ -14,8 +14,9 @@ namespace rowq::cli {
 
 class HelpLayout final : public CLI::Formatter {
 public:
-    // Covers the options and the commands that `app` already has.
+    // Call it after parsing, just before the help is printed.
     static void apply_to(CLI::App& app) {
+        app.fallthrough(false); // or else each command would list the global options too
         app.formatter(std::make_shared<HelpLayout>());
         app.get_formatter()->label("POSITIONALS", "Positionals");
         if (app.get_group() == "SUBCOMMANDS") app.group("Subcommands");

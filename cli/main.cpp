@@ -140,7 +140,6 @@ int run(int argc, char** argv) {
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_option_flags(app, {rowq::Option::Scope::connection}, globals.connection);
     add_commands(app, globals);
-    rowq::cli::HelpLayout::apply_to(app);
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;
         if (app.got_subcommand("step") || app.got_subcommand("job")) return; // they use no database
@@ -155,6 +154,7 @@ int run(int argc, char** argv) {
         if (!is_repeatable(app)) throw;
         return failed(1, error.what());
     } catch (const CLI::Success& help) {
+        rowq::cli::HelpLayout::apply_to(app);
         return app.exit(help);
     } catch (const CLI::RuntimeError& reported) { // the command has printed the reason
         return reported.get_exit_code();

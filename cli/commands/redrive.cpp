@@ -121,7 +121,7 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
                     "  rowq redrive --dead-letter failed --to default");
     command->jobs.add_filters(*redrive, {"dead", "cancelled", "expired"});
     const auto filters =
-        redrive->get_options([](CLI::Option* one) { return one->get_expected_min() > 0; });
+        redrive->get_options([](CLI::Option* one) { return one->get_group() == "Filters"; });
     command->jobs.add_dead_letter(*redrive)->excludes("--queue");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");

@@ -2,6 +2,7 @@
 #include "support/counting_clock.hpp"
 #include "support/matrix.hpp"
 #include "support/postgres_driver.hpp"
+#include "support/relay_to.hpp"
 #include "support/threads.hpp"
 
 namespace rowq::test { namespace {
@@ -78,11 +79,8 @@ ROWQ_CASES(RoundTrips, cases_where([](const Case& c) {
 TEST_P(RoundTrips, one_per_job) {
     constexpr int rows = 200;
     insert_range(session(), 1, rows);
-    Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
-    const auto name = session().one("SELECT current_database()");
-    Broker broker(
-        "postgresql://rowq@" + between.host_and_port() + "/" + name,
-        options().use_control_tables(false));
+    RelayTo between(database());
+    Broker broker(between.url(), options().use_control_tables(false));
     struct {
         int trips = 0;
         int statements = 0;
@@ -111,12 +109,9 @@ TEST_P(RoundTrips, one_per_job) {
 
 // The listener and the idle poller share their statements among all subscriptions.
 TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
-    Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
-    const auto name = session().one("SELECT current_database()");
+    RelayTo between(database());
     const auto clock = std::make_shared<CountingClock>();
-    Broker broker(
-        "postgresql://rowq@" + between.host_and_port() + "/" + name,
-        options().clock(clock).use_control_tables(false));
+    Broker broker(between.url(), options().clock(clock).use_control_tables(false));
     for (int i = 0; i < 100; ++i)
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {});
     const auto before = threads();

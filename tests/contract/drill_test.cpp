@@ -524,8 +524,8 @@ TEST_P(DrillOnPostgres, the_workers_user_is_read_only) {
 
 TEST_P(DrillOnPostgres, a_remote_server_is_not_verified) {
     const RelayTo network(database());
-    Broker remote(
-        network.url_with("db.example.com:" + network.port()) + "?hostaddr=127.0.0.1", options());
+    const auto url = network.url_with("db.example.com:" + network.port());
+    Broker remote(url.substr(0, url.find('?')) + "?hostaddr=127.0.0.1", options());
     await_text(
         [&] { return warnings_of(Admin(remote, table), {}); }, "unverified_tls", "verify-full");
 }

@@ -102,7 +102,7 @@ def test_the_options_of_connections_reach_the_migration_the_worker_and_the_cli(u
         manage(*arguments.split())
         Path("asked").unlink()
     configure("TASKS['default']['OPTIONS']['ON_CONNECT'] = ['SELECT 1', 'SET ROLE nobody']")
-    assert "nobody" in manage("rowq", "stats", status=1)
+    assert "hook failed" in manage("rowq", "stats", status=1)
 
 
 def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():

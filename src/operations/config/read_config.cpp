@@ -157,13 +157,13 @@ public:
         root.each("relay", std::bind_front(&Reader::read_relay, this));
         root.each("limit", std::bind_front(&Reader::read_limit, this));
         root.each("schedule", std::bind_front(&Reader::read_schedule, this));
-        root.finish();
         for (const auto& [name, workers] : pools_)
             root.require(
                 is_pool_used(name),
                 fmt::format(
                     "nothing uses the worker pool {0}: add worker_pool = \"{0}\" to a subscription or to [defaults]",
                     name));
+        root.finish();
         return std::move(config_);
     }
 

@@ -383,8 +383,21 @@ TEST_P(WholeSecondTokens, unconfirmed_retry_does_not_end_a_lease_from_the_same_s
     worker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::started, 5));
     const auto token = values("reserved_at");
-    relay.hold_answers();
+    // Replies are held only once the retry has reached the server. Before that, a poll could get
+    // stuck on the connection that the retry needs.
+    session().run(
+        "SELECT pg_advisory_lock(1); CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS"
+        " $$BEGIN WHILE NOT pg_try_advisory_xact_lock(1) LOOP PERFORM pg_sleep(0.01); END LOOP;"
+        " RETURN NEW; END$$;"
+        " CREATE TRIGGER pause BEFORE UPDATE ON tasks FOR EACH ROW EXECUTE FUNCTION pause()");
     finish.open();
+    ASSERT_TRUE(eventually([&] {
+        return session().number("SELECT count(*) FROM pg_stat_activity"
+                                " WHERE datname = current_database() AND wait_event = 'PgSleep'") >
+               0;
+    }));
+    relay.hold_answers();
+    session().run("SELECT pg_advisory_unlock(1)");
     ASSERT_TRUE(eventually([&] { return values("reserved_at") == Texts{"NULL"}; }));
     session().run("UPDATE tasks SET reserved_at = " + token.front()); // another worker's claim
     relay.cut();

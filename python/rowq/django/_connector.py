@@ -32,7 +32,7 @@ def table_in(options: dict[str, Any]) -> tuple[str, str]:
 
 
 class DjangoConnector(rowq.Connector):
-    """Reads the settings on each use, because tests change them after the tasks are imported."""
+    """Looks up the database on each use, because tests change it after the tasks are imported."""
 
     def __init__(self, alias: str, import_tasks: Callable[[], None] = lambda: None) -> None:
         self._alias = alias

@@ -229,9 +229,7 @@ void add_no_free_worker(const Situation& at, Reasons& reasons) {
                        " Job {} has been running on {} for {}.", rowq::to_string(longest->job.id),
                        longest->worker, rounded_duration(at.facts.now - longest->job.started_at))
                  : "",
-             pools.empty()
-                 ? ""
-                 : " The queue shares workers with others, which may go first, and uses at most its max_workers."),
+             pools.empty() ? "" : " The queue shares workers with others, which may go first."),
          fmt::format(
              "{}; see {}.",
              first_stuck

@@ -71,7 +71,7 @@ std::vector<Workload> all_workloads() {
          "recommended claim index."},
         {"W10", monitoring_cost,
          "8 workers on the table of `rowq init`; every 100th job fails once. On: metrics that are "
-         "scraped every second, heartbeats and error recording. The dashboard makes the queries of "
+         "scraped every second, heartbeats, error recording and the history. The dashboard makes the queries of "
          "its start page every 2 s, through its cache."},
         {"F1",
          fair_keys,

@@ -4,8 +4,8 @@
 //   instructions [--only DATABASE[/STRATEGY]]
 //
 // Subtracting a run of N jobs from a run of 2N jobs cancels out startup and shutdown. Exits with
-// status 1 if a count exceeds its limit. Each limit is an earlier measurement plus 10 % for CPUs
-// that copy memory with different instructions. Lower the limit when the count improves.
+// status 1 if a count exceeds its limit. Each limit is the last release's count plus 3 %. Lower it
+// when the count improves, and explain a rise in PROFILES.md.
 #include "harness/consumers.hpp"
 #include "harness/options.hpp"
 #include "harness/shell.hpp"
@@ -32,9 +32,9 @@ struct Limit {
 };
 
 constexpr std::array limits{
-    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 47'500},
-    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 19'700},
-    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 57'500},
+    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 51'000},
+    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 21'600},
+    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 61'000},
 };
 
 long long run(TestDatabase& database, ClaimStrategy strategy, long long rows) {

@@ -67,11 +67,11 @@ TEST_P(SeveralQueues, appear_with_their_pool_in_the_list_of_workers) {
 TEST_P(SeveralQueues, may_use_the_whole_pool_unless_they_have_max_workers) {
     folder.write("rowq.toml", R"(
         worker_pool = [{name = 'main', workers = 5}]
-        defaults = {exec = 'true', workers = 3}
+        defaults = {exec = 'true'}
         subscription = [
             {queue = 'a', worker_pool = 'main'},
             {queue = 'b', worker_pool = 'main', max_workers = 2},
-            {queue = 'c'}])");
+            {queue = 'c', workers = 3}])");
     const auto worker = start("exec rowq work --config rowq.toml");
     EXPECT_TRUE(eventually(
         [&] { return run("rowq workers | grep -o ' 0/[0-9]' | xargs").out == "0/5 0/2 0/3\n"; }));
@@ -91,6 +91,8 @@ TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
         "[[worker_pool]]\nname = 'main'\nworkers = 4\n[[subscription]]\nexec = 'true'\n";
     folder.write("rowq.toml", entry + "worker_pool = 'main'\nworkers = 2\n");
     refused("--config rowq.toml", "write max_workers");
+    folder.write("rowq.toml", "[defaults]\nworkers = 2\n" + entry + "worker_pool = 'main'\n");
+    refused("--config rowq.toml", "the workers of [defaults] do not apply");
     folder.write("rowq.toml", entry + "max_workers = 2\n");
     refused("--config rowq.toml", "need worker_pool");
     folder.write("rowq.toml", entry);

@@ -378,6 +378,9 @@ private:
             one.worker_pool ||
                 (!entry.has("priority") && !entry.has("weight") && !entry.has("max_workers")),
             "priority, weight and max_workers need worker_pool");
+        entry.require(
+            !one.worker_pool || !one.workers || one.share.max_workers,
+            "the workers of [defaults] do not apply in a worker pool; write max_workers to say how many of the pool's workers this subscription may use");
     }
 
     // Of [defaults], only the table applies: its timeouts, attempts and secrets are meant for handlers.

@@ -2,6 +2,7 @@
 // those of `rowq relay`, which publishes it.
 #include "commands/commands.hpp"
 #include "commands/work_command.hpp"
+#include "foundation/platform/memory.hpp"
 #include "option_flags.hpp"
 
 #include <algorithm>
@@ -245,7 +246,12 @@ void add_relay(CLI::App& app, const GlobalOptions& globals) {
     add_relay_options(*relay, *command);
     add_subscription_options(*relay, *command);
     describe_for_relay(*relay);
-    relay->callback([&globals, command, relay] { run_parsed(*relay, globals, *command); });
+    relay->callback([&globals, command, relay] {
+        // Any worker thread may claim the next batch. A million events took 119 MB with glibc's 16
+        // arenas for two cores, and 81 MB with two arenas.
+        platform::limit_malloc_arenas(2);
+        run_parsed(*relay, globals, *command);
+    });
 }
 
 } // namespace rowq::cli

@@ -77,6 +77,16 @@ TEST_P(SeveralQueues, may_use_the_whole_pool_unless_they_have_max_workers) {
         [&] { return run("rowq workers | grep -o ' 0/[0-9]' | xargs").out == "0/5 0/2 0/3\n"; }));
 }
 
+TEST_P(SeveralQueues, take_the_default_workers_only_outside_a_pool) {
+    folder.write("rowq.toml", R"(
+        worker_pool = [{name = 'main', workers = 5}]
+        defaults = {exec = 'true', workers = 3}
+        subscription = [{queue = 'a', worker_pool = 'main', max_workers = 4}, {queue = 'b'}])");
+    const auto worker = start("exec rowq work --config rowq.toml");
+    EXPECT_TRUE(eventually(
+        [&] { return run("rowq workers | grep -o ' 0/[0-9]' | xargs").out == "0/4 0/3\n"; }));
+}
+
 TEST_P(SeveralQueues, are_refused_if_their_description_is_unclear) {
     const auto refused = [&](const std::string& options, const char* text) {
         const auto ended = run("rowq work --drain " + options);

@@ -229,7 +229,8 @@ class RealServer(EveryBroker):
     def test_a_million_events_need_under_100_mb(self):
         self.sql(self.insert_events(0, 1_000_000) + "; ANALYZE rowq_jobs")
         relay = self.start()
-        eventually(lambda: not self.sql("SELECT id FROM rowq_jobs WHERE id = 200000"))
+        for relayed in range(100_000, 1_000_001, 100_000):  # in steps, because each wait has a timeout
+            eventually(lambda: not self.sql(f"SELECT id FROM rowq_jobs WHERE id = {relayed}"))
         peak = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{relay.process.pid}/status").read_text())[1]
         print(f"peak memory: {peak} kB")
         self.assertLess(int(peak), 100_000)

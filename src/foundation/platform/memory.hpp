@@ -1,14 +1,18 @@
-// The memory that this process uses. The function is inline, because the Python extension may be
+// The memory that this process uses. The functions are inline, because the Python extension may be
 // linked with a shared library, which does not export this folder.
 #pragma once
 
 #include <unistd.h>
 
 #include <cstddef>
+#include <cstdlib>
 #include <fstream>
+#include <string_view>
 
 #ifdef __APPLE__
 #include <libproc.h>
+#elif defined(__GLIBC__)
+#include <malloc.h>
 #endif
 
 namespace rowq::platform {
@@ -23,6 +27,19 @@ namespace rowq::platform {
     std::size_t total = 0, resident = 0; // pages
     std::ifstream("/proc/self/statm") >> total >> resident;
     return resident * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
+#endif
+}
+
+// Makes the threads of this process share `count` arenas of glibc's malloc, instead of up to eight
+// for each core. An arena reuses only its own free memory, so threads that take turns at large
+// allocations leave every arena at its peak size. Call this before any thread starts. It does
+// nothing with another C library, or if the environment sets the limit (see mallopt(3)).
+inline void limit_malloc_arenas([[maybe_unused]] int count) noexcept {
+#ifdef __GLIBC__
+    const char* const variable = std::getenv("GLIBC_TUNABLES");
+    const std::string_view tunables = variable != nullptr ? variable : "";
+    if (tunables.find("glibc.malloc.arena_max=") != std::string_view::npos) return;
+    if (std::getenv("MALLOC_ARENA_MAX") == nullptr) mallopt(M_ARENA_MAX, count);
 #endif
 }
 

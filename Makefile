@@ -107,9 +107,9 @@ test-python-versions:  ## test-python on Python 3.11 with Django 5.2, and on Pyt
 	@ROWQ_PYTHON=3.11 $(MAKE) test-python
 	@ROWQ_PYTHON=3.14 $(MAKE) test-python
 
-# Omits a test whose memory limit ASan exceeds, and one that would preload ASan into the CLI.
+# Omits a test whose memory limit ASan exceeds.
 test-python-asan:  ## test-python with the extension under ASan; needs micromamba
-	@ROWQ_PYTHON_ASAN=1 $(MAKE) test-python ONLY='not limit1 and not test_a_worker[postgres]'
+	@ROWQ_PYTHON_ASAN=1 $(MAKE) test-python ONLY='not limit1'
 
 test-python-slow:  ## its long tests: killed processes, a million tasks and 200 exits
 	@tools/setup test

@@ -1,5 +1,6 @@
 // Results, dependencies and steps of commands and endpoints.
 #include "cli/program_fixture.hpp"
+#include "foundation/platform/system.hpp"
 #include "http/server.hpp"
 
 #include <nlohmann/json.hpp>
@@ -88,14 +89,18 @@ TEST_P(ScriptWorkflows, expire_in_a_queue_without_workers) {
 }
 
 TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
-    std::ofstream(folder / "flow") << R"sh(
+    // The POSIX variant takes the reader of a pipe for a busy branch. It would run the waiting job again
+    // at once, and the kill below would then cost an attempt.
+    const char* const piped =
+        platform::is_linux_variant() ? R"(piped() { "$@" | cat; })" : R"(piped() { "$@"; })";
+    std::ofstream(folder / "flow") << piped << R"sh(
         export ROWQ_DB=nowhere: ROWQ_CONFIG=missing
         trap '' TERM
         for name in a b; do rowq step $name -- sh -c 'echo parallel >>ran' & done; wait
         for n in 1 2; do rowq step loop printf '%s\0%s%s' $n '' '[-v]' | tr '\0' _; done
         rowq step flaky -- sh -c 'echo flaky >>ran; exit $((ROWQ_ATTEMPT == 1 ? 42 : 0))' || exit
         rowq job progress 1/2 halfway || exit
-        who=$(timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses' | cat)
+        who=$(piped timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses')
         rowq step slow -- sh -c 'echo slow >>ran; sleep 1' &
         until grep -q slow ran; do sleep 0.05; done
         rowq job sleep nap 200ms; echo $? >>statuses

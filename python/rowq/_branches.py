@@ -28,6 +28,7 @@ R = TypeVar("R")
 
 in_step = ContextVar("rowq.in_step", default=False)
 _TICK = 0.005  # seconds between a coroutine's checks for the end of other calls
+_PROPAGATION_TURNS = 32  # of the event loop; an exception needs two for each nested gather()
 _THREAD_MODULES = ("threading", "concurrent.futures.thread")
 
 
@@ -84,6 +85,7 @@ class Branches:
             self._owed_cancellations.remove(task)
             if task and task.cancelling():
                 raise asyncio.CancelledError
+        await self._let_failures_propagate(task)
         try:
             with self.call(blocks=False) as call:
                 yield call
@@ -138,6 +140,22 @@ class Branches:
             for call in self._calls:
                 call.withdraw()
 
+    async def _let_failures_propagate(self, task: asyncio.Task[Any] | None) -> None:
+        """Delays the first call of a task that was started after a failure.
+
+        That call would count as a compensation, and make the failure permanent. But an unrelated
+        branch may have started the task while the exception was on its way up. If nothing catches
+        the exception, the run ends during this delay, and the job's retry repeats the failed step.
+        """
+        with self._changed:
+            may_compensate = task not in self._numbers and self._follows_failure(task)
+        if may_compensate:
+            for _ in range(_PROPAGATION_TURNS):
+                await asyncio.sleep(0)
+
+    def _follows_failure(self, task: asyncio.Task[Any] | None) -> bool:
+        return any(one.is_followed_by(task, self._main) for one in self._failures.values())
+
     async def _until_idle(self) -> None:
         while tasks := list(self._calls.values()):
             for task in tasks if must_cancel(self._job) else ():
@@ -153,9 +171,7 @@ class Branches:
         is_known_thread = task is None and branch in self._numbers
         number = self._numbers.setdefault(branch, len(self._numbers))
         self._failures.pop(branch, None)
-        follows = not is_known_thread and any(
-            one.is_followed_by(task, self._main) for one in self._failures.values()
-        )
+        follows = not is_known_thread and self._follows_failure(task)
         if follows or number == 0:
             self._failures.clear()
         # Not every thread can be found, so the library also watches their calls.

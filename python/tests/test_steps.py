@@ -263,6 +263,31 @@ def test_a_compensation_in_new_branches_is_one(run, trace):
     assert trace == ["charge", "release"]
 
 
+@pytest.mark.parametrize("depth", [1, 8])
+def test_a_branch_that_forks_while_a_failure_ends_the_task_is_no_compensation(run, trace, depth):
+    @run
+    async def flow():
+        job, charged = rowq.current_job(), asyncio.Event()
+
+        async def charge(levels):
+            try:
+                if levels:
+                    await asyncio.gather(charge(levels - 1))
+                else:
+                    await job.astep("charge", trace.do, "charge", 1)
+            finally:
+                charged.set()
+
+        async def notify():
+            await charged.wait()
+            await asyncio.gather(job.astep("mail", trace.do, "mail"))
+
+        await asyncio.gather(charge(depth), notify())
+
+    flow.result(SOON)
+    assert trace == ["charge", "charge", "mail"]
+
+
 def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
     async def order(job):
         [error] = await asyncio.gather(

@@ -42,7 +42,8 @@ class Branches:
         self._changed = threading.Condition()  # guards what follows
         self._numbers = {main: 0}
         self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
-        self._failures: dict[object, _Failure] = {}  # by branch, until a call has followed them
+        self._failures: dict[object, _Failure] = {}  # by branch, until the job has gone on
+        self._followed: dict[_native.Call, set[_Failure]] = {}  # see note_new_work
         self._is_closed = False
         self._owed_cancellations: set[asyncio.Task[Any] | None] = set()  # see off_loop
 
@@ -76,6 +77,7 @@ class Branches:
             call.abandon_step()
             with self._changed:
                 del self._calls[call]
+                self._followed.pop(call, None)
                 self._changed.notify_all()
 
     @contextlib.asynccontextmanager
@@ -119,8 +121,21 @@ class Branches:
             return future.result()
 
     def note_failure(self, error: BaseException) -> None:
+        """Skips the main branch, because the library knows which branches follow its failures."""
         with self._changed:
-            self._failures[self._branch_of(_current_task())] = _Failure(error)
+            if (branch := self._branch_of(_current_task())) != self._main:
+                self._failures[branch] = _Failure(error)
+
+    def note_new_work(self, call: _native.Call) -> None:
+        """Forgets the failures that a step follows, now that the library has stored them for good.
+
+        A replayed step stores nothing, so a later compensation must still find those failures.
+        """
+        with self._changed:
+            if stored := self._followed.pop(call, None):
+                self._failures = {
+                    branch: one for branch, one in self._failures.items() if one not in stored
+                }
 
     def close(self) -> None:
         """Refuses further calls, and waits for the steps that are running."""
@@ -141,20 +156,27 @@ class Branches:
                 call.withdraw()
 
     async def _let_failures_propagate(self, task: asyncio.Task[Any] | None) -> None:
-        """Delays the first call of a task that was started after a failure.
+        """Delays the first call of a task that a sibling of a failed branch has started.
 
-        That call would count as a compensation, and make the failure permanent. But an unrelated
-        branch may have started the task while the exception was on its way up. If nothing catches
-        the exception, the run ends during this delay, and the job's retry repeats the failed step.
+        That call counts as a compensation, and makes the failure permanent. But the exception may
+        still be on its way up. If nothing catches it, the run ends during this delay, and the job's
+        retry repeats the failed step.
         """
         with self._changed:
-            may_compensate = task not in self._numbers and self._follows_failure(task)
-        if may_compensate:
+            if task is None or task in self._numbers or not self._failures:
+                return
+            failures = [
+                one for one in self._failures.values() if one.is_followed_by(task, self._main)
+            ]
+        gatherers = _gatherers_of(task) if failures else set()
+        if not any(one.has_sibling_among(gatherers) for one in failures):
+            return
+        try:
             for _ in range(_PROPAGATION_TURNS):
                 await asyncio.sleep(0)
-
-    def _follows_failure(self, task: asyncio.Task[Any] | None) -> bool:
-        return any(one.is_followed_by(task, self._main) for one in self._failures.values())
+        except asyncio.CancelledError:  # repeat it inside the call, which records it for a replay
+            task.uncancel()
+            task.cancel()
 
     async def _until_idle(self) -> None:
         while tasks := list(self._calls.values()):
@@ -171,13 +193,16 @@ class Branches:
         is_known_thread = task is None and branch in self._numbers
         number = self._numbers.setdefault(branch, len(self._numbers))
         self._failures.pop(branch, None)
-        follows = not is_known_thread and self._follows_failure(task)
-        if follows or number == 0:
-            self._failures.clear()
+        follows = not is_known_thread and any(
+            one.is_followed_by(task, self._main) for one in self._failures.values()
+        )
         # Not every thread can be found, so the library also watches their calls.
         inspects = task is not None or number == 0
         are_busy = functools.partial(_others_are_busy, weakref.ref(self)) if inspects else None
-        return _native.Call(self._job, number, sys.exception() is not None, follows, are_busy)
+        call = _native.Call(self._job, number, sys.exception() is not None, follows, are_busy)
+        if follows or number == 0:
+            self._followed[call] = set(self._failures.values())
+        return call
 
 
 def _others_are_busy(of: "weakref.ref[Branches]", waits: int) -> bool:
@@ -195,7 +220,9 @@ class _Failure:
 
     def __init__(self, error: BaseException) -> None:
         self._error = error
-        self._tasks = _parallel_to(task) if (task := _current_task()) else set()
+        self._task = task = _current_task()
+        self._gatherers = _gatherers_of(task) if task else set()  # they may get it as a value
+        self._tasks = asyncio.all_tasks() - self._gatherers if task else set()
         self._pools = set(map(_pool_of, threading.enumerate()))
         self._frames = {*_stack(), *_frames_of(error)}
 
@@ -208,6 +235,10 @@ class _Failure:
         was_queued = _pool_of(threading.current_thread()) in self._pools and _closes_pool(main)
         return was_joined and not was_queued
 
+    def has_sibling_among(self, gatherers: set[asyncio.Task[Any]]) -> bool:
+        """Whether one of a task's gatherers ran beside the failed task, under a common `gather`."""
+        return bool(gatherers & self._gatherers and (gatherers - {self._task}) & self._tasks)
+
 
 def must_cancel(job: _native.Job) -> bool:
     return job.interruption not in ("", "stopping")
@@ -219,17 +250,18 @@ def _current_task() -> asyncio.Task[Any] | None:
     return None
 
 
-def _parallel_to(task: asyncio.Task[Any]) -> set[asyncio.Task[Any]]:
-    """Leaves out the tasks that `gather` this one, which may get its exception as a value."""
-    others, joining = asyncio.all_tasks(), {task}
-    while joining:
-        others -= joining
-        joining = {
+def _gatherers_of(task: asyncio.Task[Any]) -> set[asyncio.Task[Any]]:
+    """Returns the tasks that `gather` this one, those that gather them, and so on."""
+    found: set[asyncio.Task[Any]] = set()
+    tasks, level = asyncio.all_tasks(), {task}
+    while level:
+        level = {
             one
-            for one in others
-            if joining.intersection(getattr(getattr(one, "_fut_waiter", None), "_children", ()))
+            for one in tasks - found
+            if level.intersection(getattr(getattr(one, "_fut_waiter", None), "_children", ()))
         }
-    return others | {task}
+        found |= level
+    return found
 
 
 def _stack() -> list[FrameType]:

@@ -52,6 +52,7 @@ class Steps:
         with self._branches.call(blocks=self._waits) as call:
             stored = call.begin_step(checked_name(name), options)
             while stored is None:
+                self._branches.note_new_work(call)
                 try:
                     with _inside_step():
                         value = interruptibly(function, *args, **kwargs)
@@ -77,6 +78,7 @@ class Steps:
 
             stored = await run(call.begin_step, checked_name(name), options)
             while stored is None:
+                self._branches.note_new_work(call)
                 try:
                     with _inside_step():
                         called = function(*args, **kwargs)

@@ -288,6 +288,100 @@ def test_a_branch_that_forks_while_a_failure_ends_the_task_is_no_compensation(ru
     assert trace == ["charge", "charge", "mail"]
 
 
+@pytest.mark.parametrize("replaying_branch", ["main", "new"])
+def test_a_replay_in_another_branch_does_not_hide_a_compensation(run, trace, replaying_branch):
+    @run
+    async def flow():
+        job, declined, packed = rowq.current_job(), asyncio.Event(), asyncio.Event()
+
+        async def pay():
+            try:
+                await job.astep("charge", trace.do, "charge", 9)
+            except Declined:
+                declined.set()
+                if job.attempt > 1:
+                    await packed.wait()
+                    await asyncio.gather(job.astep("release", trace.do, "release"))
+                raise
+
+        if job.attempt == 1:  # packing is the faster branch in this run, and the slower one later
+            await job.astep("pack", trace.do, "pack")
+            await pay()
+        payment = asyncio.create_task(pay())
+        await declined.wait()
+        pack = job.astep("pack", trace.do, "pack")
+        await (pack if replaying_branch == "main" else asyncio.create_task(pack))
+        packed.set()
+        await payment
+
+    dies(flow, "no funds")
+    assert trace == ["pack", "charge", "charge", "release"]
+
+
+def test_a_compensation_starts_although_its_neighbour_ends_the_task(run, trace):
+    async def give_up():
+        raise rowq.DeadLetter("gave up")
+
+    async def pay(job):
+        try:
+            await job.astep("charge", trace.do, "charge", 1)
+        except Declined:
+            await asyncio.gather(job.astep("release", trace.do, "release"), give_up())
+
+    @run
+    async def flow():
+        await asyncio.gather(pay(rowq.current_job()))
+
+    dies(flow, "gave up")
+    assert trace == ["charge", "release"]
+
+
+def test_a_timeout_of_a_step_that_forks_beside_a_failure_is_replayed(run, trace):
+    @run
+    async def flow():
+        job, charged = rowq.current_job(), asyncio.Event()
+
+        async def charge():
+            with contextlib.suppress(Declined):
+                await job.astep("charge", trace.do, "charge", 1)
+            charged.set()
+
+        async def notify():
+            await charged.wait()
+            try:
+                async with asyncio.timeout(SOON) as limit:
+                    mail = asyncio.gather(job.astep("mail", trace.do, "mail"))
+                    if job.attempt == 1:
+                        limit.reschedule(0)
+                    await mail
+            except TimeoutError:
+                await job.astep("text", trace.do, "text", 1)
+
+        await asyncio.gather(charge(), notify())
+
+    flow.result(SOON)
+    assert trace == ["charge", "text", "text"]
+
+
+def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace):
+    @run
+    async def flow():
+        job = rowq.current_job()
+        await asyncio.gather(job.astep("quote", trace.do, "quote", 1), return_exceptions=True)
+        await job.astep("estimate", trace.do, "estimate")
+        charge = asyncio.create_task(job.astep("charge", trace.do, "charge", 1))
+
+        async def pack():
+            await asyncio.wait([charge])
+            await job.astep("pack", trace.do, "pack")
+
+        await asyncio.create_task(pack())
+        await charge
+
+    flow.result(SOON)
+    assert trace == ["quote", "estimate", "charge", "pack", "charge"]
+
+
 def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
     async def order(job):
         [error] = await asyncio.gather(

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <typeinfo>
@@ -88,9 +89,9 @@ struct Branch {
     static constexpr std::uint64_t main = 0; ///< the branch that starts and joins the others
     std::uint64_t id = main;                 ///< unique within one run of the handler
     bool is_in_catch = false; ///< it is handling an exception, which may be that of another branch
-    /// Whether it has joined the branch of the latest failure, or was started after that failure. Default: the
-    /// second is assumed if it had made no call by then.
-    std::optional<bool> follows_failure = {};
+    /// The ids of the branches to whose failures it may be reacting, because it has joined them or was started
+    /// after they failed. Default: those that failed before its first call.
+    std::optional<std::set<std::uint64_t>> follows_failures_of = {};
     std::stop_token stop = {}; ///< makes its waits throw Interrupted, without affecting the job
     /// Whether a branch is at work outside the given number of waits, which are all the calls in progress. A wait
     /// asks on its own thread, before it suspends the job. The function must not throw.

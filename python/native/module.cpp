@@ -12,6 +12,7 @@
 #include <nanobind/nanobind.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
+#include <nanobind/stl/set.h>
 #include <nanobind/stl/shared_ptr.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/string_view.h>
@@ -783,8 +784,9 @@ bool ask_python(nb::handle function, std::size_t argument) {
 }
 
 void construct_call(
-    Call* self, Job& job, std::uint64_t id, bool is_in_catch, bool follows_failure, nb::handle others_are_busy) {
-    Branch branch{id, is_in_catch, follows_failure};
+    Call* self, Job& job, std::uint64_t id, bool is_in_catch, std::set<std::uint64_t> follows_failures_of,
+    nb::handle others_are_busy) {
+    Branch branch{id, is_in_catch, std::move(follows_failures_of)};
     if (!others_are_busy.is_none()) branch.others_are_busy = std::bind_front(ask_python, others_are_busy);
     new (self) Call(job, std::move(branch));
 }

@@ -199,7 +199,9 @@ class Branches:
         # Not every thread can be found, so the library also watches their calls.
         inspects = task is not None or number == 0
         are_busy = functools.partial(_others_are_busy, weakref.ref(self)) if inspects else None
-        call = _native.Call(self._job, number, sys.exception() is not None, follows, are_busy)
+        # A reaction to one failure may also undo the steps that have failed beside it.
+        failed = {self._numbers[one] for one in self._failures} if follows else set()
+        call = _native.Call(self._job, number, sys.exception() is not None, failed, are_busy)
         if follows or number == 0:
             self._followed[call] = set(self._failures.values())
         return call

@@ -169,7 +169,7 @@ class Delivery:
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, then of the members of `after_job_group`."""
-        return read_results(_native.Call(self._job, 0, False, False, None).parents())
+        return read_results(_native.Call(self._job, 0, False, set(), None).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls `function` and stores its value, or returns the value of an earlier run.

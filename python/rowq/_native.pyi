@@ -151,7 +151,7 @@ class Call:
         job: Job,
         branch: int,
         in_except: bool,
-        follows_failure: bool,
+        follows_failures_of: set[int],
         others_are_busy: Callable[[int], bool] | None,
         /,
     ) -> None: ...

@@ -382,6 +382,25 @@ def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace):
     assert trace == ["quote", "estimate", "charge", "pack", "charge"]
 
 
+def test_one_of_two_parallel_compensations_is_retried(run, trace):
+    @run
+    async def flow():
+        job = rowq.current_job()
+        await asyncio.gather(job.astep("charge", trace.do, "charge", 1), return_exceptions=True)
+        release = asyncio.create_task(job.astep("release", trace.do, "release", 1))
+
+        async def mail():
+            await asyncio.wait([release])
+            trace.do("mail", 1)
+
+        steps = job.using(max_attempts=2, backoff=(0.001, 0.001))
+        await asyncio.create_task(steps.astep("mail", mail))
+        await release
+
+    flow.result(SOON)
+    assert trace == ["charge", "release", "mail", "mail", "release"]
+
+
 def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
     async def order(job):
         [error] = await asyncio.gather(

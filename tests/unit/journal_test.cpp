@@ -107,10 +107,12 @@ TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {
     EXPECT_EQ(outcome({.id = 1}, {}), handled);
     EXPECT_EQ(outcome({.id = 1}, {.id = 2}), seen);
     EXPECT_EQ(outcome({.id = 1}, {.id = 2, .is_in_catch = true}), handled);
-    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .follows_failure = true}), handled);
+    using Ids = std::set<std::uint64_t>;
+    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .follows_failures_of = Ids{1}}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failures_of = Ids{2}}), seen);
     EXPECT_EQ(outcome({.id = 1}, {.id = 3}), handled);
-    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failure = false}), seen);
-    EXPECT_EQ(outcome({}, {.id = 3, .follows_failure = false}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failures_of = Ids{}}), seen);
+    EXPECT_EQ(outcome({}, {.id = 3, .follows_failures_of = Ids{}}), handled);
 }
 
 TEST_F(StepJournal, attributes_a_catch_to_the_branchs_own_failure_until_it_has_left_that_catch) {

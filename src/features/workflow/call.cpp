@@ -57,7 +57,7 @@ void Call::fail(std::optional<std::string> value) {
 // Lets the branches that were started together with this one make their first calls. A quick failure would
 // otherwise take them for its compensation, which is safe but costs it its retry.
 void Call::open_failure() {
-    if (branch.id != Branch::main && !branch.follows_failure.has_value())
+    if (branch.id != Branch::main && !branch.follows_failures_of)
         std::this_thread::sleep_until(began_at_ + Branches::idle_time);
     run->recorder.open_failure(record, branch);
 }

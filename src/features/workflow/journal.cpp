@@ -97,7 +97,9 @@ bool Journal::acts_on(const Branch& branch, const OpenFailure& failure) const {
     // A branch that catches an exception without having had a failure has joined another branch.
     if (branch.is_in_catch && !branches_with_failures_.contains(branch.id)) return true;
     const bool is_new = branches_.at(branch.id) >= failure.earlier_branches;
-    return branch.follows_failure.value_or(is_new) || (is_new && failure.branch == Branch::main);
+    if (!branch.follows_failures_of) return is_new;
+    return branch.follows_failures_of->contains(failure.branch) ||
+           (is_new && failure.branch == Branch::main);
 }
 
 std::vector<Record> Journal::before_new_work(const Branch& branch) {

@@ -121,7 +121,7 @@ class Branches:
             return future.result()
 
     def note_failure(self, error: BaseException) -> None:
-        """Skips the main branch, because the library knows which branches follow its failures."""
+        """Remembers a failure of the calling branch. The library tracks those of the main one."""
         with self._changed:
             if (branch := self._branch_of(_current_task())) != self._main:
                 self._failures[branch] = _Failure(error)

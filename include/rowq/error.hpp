@@ -80,6 +80,11 @@ public:
     /// Creates an error with context.
     Error(ErrorCode code, std::string_view text, Details details);
 
+    /// Returns the message with its context. It stays valid while this error or a copy of it lives.
+    [[nodiscard]] const char* what() const noexcept override {
+        return what_ ? what_->c_str() : ""; // null after a move
+    }
+
     /// Returns the error's category.
     [[nodiscard]] ErrorCode code() const noexcept { return code_; }
     /// Returns the queue name, or the table name if there is none. Empty if unknown.
@@ -121,6 +126,9 @@ public:
 
 private:
     ErrorCode code_;
+    // Copies also share the base class's message, but ThreadSanitizer cannot see its reference
+    // count. Reading that message in one thread and freeing it in another would look like a race.
+    std::shared_ptr<const std::string> what_;
     std::shared_ptr<const std::string> text_;
     std::shared_ptr<const Details> details_;
 };

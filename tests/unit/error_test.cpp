@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <map>
+#include <thread>
 
 namespace rowq::test { namespace {
 
@@ -121,6 +123,27 @@ TEST(ErrorAt, preserves_server_details_and_flags) {
     EXPECT_EQ(error.server_text(), "could not serialize access");
     EXPECT_EQ(error.subscription(), "mail");
     EXPECT_EQ(error.table(), "jobs");
+}
+
+// Only ThreadSanitizer can fail this test. The flag is relaxed, so that nothing but the error's own
+// reference count orders the read before the release.
+TEST(ErrorCopies, are_read_and_released_in_different_threads_without_a_race) {
+    Error kept(ErrorCode::connect, "the first failure");
+    std::atomic<bool> was_read = false;
+    std::thread reader([&was_read, copy = std::optional(kept)]() mutable {
+        EXPECT_EQ(std::string(copy->what()), "the first failure");
+        copy.reset();
+        was_read.store(true, std::memory_order_relaxed);
+    });
+    while (!was_read.load(std::memory_order_relaxed)) std::this_thread::yield();
+    const Error next(ErrorCode::connect, "the next failure");
+    kept = next;
+    reader.join();
+}
+
+TEST(ErrorCopies, keep_their_message_as_a_plain_runtime_error) {
+    const Error error(ErrorCode::database, "x", everything());
+    EXPECT_STREQ(std::runtime_error(error).what(), error.what());
 }
 
 TEST(ErrorCodes, have_the_names_of_their_enumerators) {

@@ -63,6 +63,7 @@ Error::Error(ErrorCode code, std::string_view text) : Error(code, text, Details{
 Error::Error(ErrorCode code, std::string_view text, Details details)
     : std::runtime_error(full_text(text, details)),
       code_(code),
+      what_(std::make_shared<const std::string>(std::runtime_error::what())),
       text_(std::make_shared<const std::string>(text)),
       details_(std::make_shared<const Details>(std::move(details))) {}
 

@@ -43,7 +43,8 @@ class Branches:
         self._numbers = {main: 0}
         self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
         self._failures: dict[object, _Failure] = {}  # by branch, until the job has gone on
-        self._followed: dict[_native.Call, set[_Failure]] = {}  # see note_new_work
+        self._timeline = _Timeline()
+        self._followed: dict[_native.Call, int] = {}  # the last failure that each call follows
         self._is_closed = False
         self._owed_cancellations: set[asyncio.Task[Any] | None] = set()  # see off_loop
 
@@ -124,7 +125,7 @@ class Branches:
         """Remembers a failure of the calling branch. The library tracks those of the main one."""
         with self._changed:
             if (branch := self._branch_of(_current_task())) != self._main:
-                self._failures[branch] = _Failure(error)
+                self._failures[branch] = _Failure(error, self._timeline)
 
     def note_new_work(self, call: _native.Call) -> None:
         """Forgets the failures that a step follows, now that the library has stored them for good.
@@ -132,9 +133,9 @@ class Branches:
         A replayed step stores nothing, so a later compensation must still find those failures.
         """
         with self._changed:
-            if stored := self._followed.pop(call, None):
+            if last := self._followed.pop(call, None):
                 self._failures = {
-                    branch: one for branch, one in self._failures.items() if one not in stored
+                    branch: one for branch, one in self._failures.items() if one.number > last
                 }
 
     def close(self) -> None:
@@ -152,6 +153,7 @@ class Branches:
         with self._changed:
             self._is_closed = True
             self._failures.clear()
+            self._timeline = _Timeline()
             for call in self._calls:
                 call.withdraw()
 
@@ -168,7 +170,7 @@ class Branches:
             failures = [
                 one for one in self._failures.values() if one.is_followed_by(task, self._main)
             ]
-        gatherers = _gatherers_of(task) if failures else set()
+        gatherers = _gatherers_of(task, asyncio.all_tasks()) if failures else set()
         if not any(one.has_sibling_among(gatherers) for one in failures):
             return
         try:
@@ -203,7 +205,7 @@ class Branches:
         failed = {self._numbers[one] for one in self._failures} if follows else set()
         call = _native.Call(self._job, number, sys.exception() is not None, failed, are_busy)
         if follows or number == 0:
-            self._followed[call] = set(self._failures.values())
+            self._followed[call] = self._timeline.last_failure
         return call
 
 
@@ -217,21 +219,50 @@ def _others_are_busy(of: "weakref.ref[Branches]", waits: int) -> bool:
     return is_busy or len(branches._calls) > waits
 
 
+class _Timeline:
+    """Numbers a job's failures from 1, and knows which asyncio tasks existed at each.
+
+    All failures share it. A set of tasks for each would take quadratic memory if a fan-out fails.
+    """
+
+    def __init__(self) -> None:
+        self.last_failure = 0
+        self._first_seen: dict[asyncio.Task[Any], int] = {}  # at which failure
+
+    def add_failure(self, tasks: set[asyncio.Task[Any]]) -> int:
+        """Returns the number of a new failure. `tasks` are the unfinished ones of its loop."""
+        self.last_failure += 1
+        if len(self._first_seen) > 2 * len(tasks):  # most entries are of finished tasks
+            self._first_seen = {
+                task: at for task, at in self._first_seen.items() if not task.done()
+            }
+        self._first_seen |= dict.fromkeys(tasks.difference(self._first_seen), self.last_failure)
+        return self.last_failure
+
+    def existed_at(self, task: asyncio.Task[Any], failure: int) -> bool:
+        """Whether an unfinished task was started before a failure in its loop."""
+        seen = self._first_seen.get(task)
+        return seen is not None and seen <= failure
+
+
 class _Failure:
     """Remembers which branches existed when a call failed."""
 
-    def __init__(self, error: BaseException) -> None:
+    def __init__(self, error: BaseException, timeline: _Timeline) -> None:
         self._error = error
         self._task = task = _current_task()
-        self._gatherers = _gatherers_of(task) if task else set()  # they may get it as a value
-        self._tasks = asyncio.all_tasks() - self._gatherers if task else set()
+        tasks = asyncio.all_tasks() if task else set()
+        self._gatherers = _gatherers_of(task, tasks) if task else set()  # may get it as a value
+        self._timeline = timeline
+        self.number = timeline.add_failure(tasks)
+        del tasks  # _frames keeps this frame alive, with its variables
         self._pools = set(map(_pool_of, threading.enumerate()))
         self._frames = {*_stack(), *_frames_of(error)}
 
     def is_followed_by(self, task: asyncio.Task[Any] | None, main: object) -> bool:
         """Whether the calling branch has joined the failed one, or was started after it."""
         if task:
-            return task not in self._tasks
+            return not self._ran_beside(task)
         was_joined = not self._frames.issuperset(_frames_of(self._error))
         # On its way out of `with ThreadPoolExecutor()`, an exception waits for the queued items.
         was_queued = _pool_of(threading.current_thread()) in self._pools and _closes_pool(main)
@@ -239,7 +270,14 @@ class _Failure:
 
     def has_sibling_among(self, gatherers: set[asyncio.Task[Any]]) -> bool:
         """Whether one of a task's gatherers ran beside the failed task, under a common `gather`."""
-        return bool(gatherers & self._gatherers and (gatherers - {self._task}) & self._tasks)
+        return bool(gatherers & self._gatherers) and any(
+            self._ran_beside(one) for one in gatherers if one is not self._task
+        )
+
+    def _ran_beside(self, task: asyncio.Task[Any]) -> bool:
+        if self._task is None or task.get_loop() is not self._task.get_loop():
+            return False
+        return self._timeline.existed_at(task, self.number) and task not in self._gatherers
 
 
 def must_cancel(job: _native.Job) -> bool:
@@ -252,10 +290,10 @@ def _current_task() -> asyncio.Task[Any] | None:
     return None
 
 
-def _gatherers_of(task: asyncio.Task[Any]) -> set[asyncio.Task[Any]]:
-    """Returns the tasks that `gather` this one, those that gather them, and so on."""
+def _gatherers_of(task: asyncio.Task[Any], tasks: set[asyncio.Task[Any]]) -> set[asyncio.Task[Any]]:
+    """Returns those of `tasks` that `gather` this one, those that gather them, and so on."""
     found: set[asyncio.Task[Any]] = set()
-    tasks, level = asyncio.all_tasks(), {task}
+    level = {task}
     while level:
         level = {
             one

@@ -6,6 +6,7 @@ import errno
 import json
 import threading
 import time
+import tracemalloc
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from decimal import Decimal
@@ -380,6 +381,33 @@ def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace):
 
     flow.result(SOON)
     assert trace == ["quote", "estimate", "charge", "pack", "charge"]
+
+
+def test_a_failed_branch_takes_no_memory_for_each_of_its_siblings(run):
+    async def bytes_per_branch(job, count):
+        async def decline():
+            raise Declined(code=count)
+
+        all_failed = asyncio.Barrier(count)
+
+        async def branch(number):
+            with contextlib.suppress(Declined):
+                await job.astep(f"charge {number} of {count}", decline)
+            await all_failed.wait()
+
+        tracemalloc.start()
+        try:
+            await asyncio.gather(*map(branch, range(count)))
+            return tracemalloc.get_traced_memory()[1] / count
+        finally:
+            tracemalloc.stop()
+
+    @run
+    async def flow():
+        return [await bytes_per_branch(rowq.current_job(), count) for count in (50, 700)]
+
+    among_few, among_many = flow.result(SOON)
+    assert among_many < 1.5 * among_few
 
 
 def test_one_of_two_parallel_compensations_is_retried(run, trace):

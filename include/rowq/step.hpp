@@ -4,13 +4,13 @@
 #include <rowq/detail/api.hpp>
 #include <rowq/failure.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <stop_token>
 #include <string>
 #include <typeinfo>
@@ -83,15 +83,35 @@ struct ROWQ_API Suspended {};
 /// no std::exception. Catching it is safe: the job does not end as done, and only a timeout uses an attempt.
 struct ROWQ_API Interrupted {};
 
+/// For language bindings: what has become of one step or wait. rowq writes it, and any thread may read it.
+///
+/// The *answer* of a call is its value or its failure. Each answer has a *position*, a positive number that is
+/// higher than those of the job's earlier answers. A replay keeps it.
+struct CallProgress {
+    std::atomic<std::int64_t> position =
+        0;                                ///< set at the end of the call; 0 if nothing is recorded
+    std::atomic<bool> has_waited = false; ///< the call did not find its answer at once
+    /// The call has failed and the job has not gone on yet, so the job's retry would repeat the call.
+    std::atomic<bool> has_open_failure = false;
+};
+
+/// For language bindings: an answer that an earlier run of the job has stored.
+struct StoredAnswer {
+    std::int64_t position = 0; ///< see CallProgress
+    std::string step;          ///< the name of the step; empty for a wait
+};
+
 /// One of the parallel lines of work in a handler. Each thread that a handler starts is one, so only coroutines
 /// and language bindings need this type; see Workflow::in_branch().
 struct Branch {
     static constexpr std::uint64_t main = 0; ///< the branch that starts and joins the others
     std::uint64_t id = main;                 ///< unique within one run of the handler
     bool is_in_catch = false; ///< it is handling an exception, which may be that of another branch
-    /// The ids of the branches to whose failures it may be reacting, because it has joined them or was started
-    /// after they failed. Default: those that failed before its first call.
-    std::optional<std::set<std::uint64_t>> follows_failures_of = {};
+    /// It may be reacting to the failures up to this position, because it has joined a failed branch or was
+    /// started after a failure. 0 means none. Default: the failures before its first call.
+    std::optional<std::int64_t> follows_failures_up_to = {};
+    std::shared_ptr<CallProgress> progress =
+        {};                    ///< if you set it, use this object for one call only
     std::stop_token stop = {}; ///< makes its waits throw Interrupted, without affecting the job
     /// Whether a branch is at work outside the given number of waits, which are all the calls in progress. A wait
     /// asks on its own thread, before it suspends the job. The function must not throw.

@@ -204,6 +204,9 @@ public:
     /// Returns a Workflow whose calls belong to `branch`, on whichever thread they are made. A step in a
     /// parallel branch does not count as going on after the failure of another.
     [[nodiscard]] Workflow in_branch(Branch branch) const;
+    /// For language bindings: returns what this run can replay, by rising position. Before the run's first step or
+    /// wait, it reads the database and can throw Error like a step.
+    [[nodiscard]] std::vector<StoredAnswer> stored_answers() const;
     /// For language bindings: makes every later step and wait throw Interrupted, as a shutdown does.
     void halt() const;
     /// For language bindings: makes them throw `failure`, which fails the job whatever its handler does.

@@ -7,11 +7,13 @@
 
 namespace rowq::python {
 
-// The job must outlive it. withdraw() is thread safe. The other functions throw like those of Workflow.
+// The job must outlive it. progress(), withdraw() and is_withdrawn() are thread safe.
+// The other functions throw like those of Workflow.
 class Call {
 public:
     Call(Worker::Job& job, Branch branch) : job_(job) {
         branch.stop = withdrawn_.get_token();
+        branch.progress = progress_;
         job.worker->with_delivery(
             job, [&](Delivery& delivery) { workflow_ = Workflow(delivery).in_branch(branch); });
         if (!workflow_)
@@ -19,8 +21,10 @@ public:
     }
 
     [[nodiscard]] const Workflow& workflow() const { return workflow_.value(); }
+    [[nodiscard]] const CallProgress& progress() const { return *progress_; }
     // Ends a wait that the task no longer wants.
     void withdraw() { withdrawn_.request_stop(); }
+    [[nodiscard]] bool is_withdrawn() const { return withdrawn_.stop_requested(); }
 
     // Returns the replayed value, if any.
     [[nodiscard]] std::optional<std::string> begin_step(
@@ -85,6 +89,7 @@ private:
 
     Worker::Job& job_;
     std::stop_source withdrawn_;
+    std::shared_ptr<CallProgress> progress_ = std::make_shared<CallProgress>();
     std::optional<Workflow> workflow_;
 };
 

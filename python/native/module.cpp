@@ -12,7 +12,6 @@
 #include <nanobind/nanobind.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
-#include <nanobind/stl/set.h>
 #include <nanobind/stl/shared_ptr.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/string_view.h>
@@ -784,9 +783,9 @@ bool ask_python(nb::handle function, std::size_t argument) {
 }
 
 void construct_call(
-    Call* self, Job& job, std::uint64_t id, bool is_in_catch, std::set<std::uint64_t> follows_failures_of,
+    Call* self, Job& job, std::uint64_t id, bool is_in_catch, std::int64_t follows_failures_up_to,
     nb::handle others_are_busy) {
-    Branch branch{id, is_in_catch, std::move(follows_failures_of)};
+    Branch branch{id, is_in_catch, follows_failures_up_to};
     if (!others_are_busy.is_none()) branch.others_are_busy = std::bind_front(ask_python, others_are_busy);
     new (self) Call(job, std::move(branch));
 }
@@ -795,6 +794,16 @@ void define_call(nb::module_& module) {
     nb::class_<Call>(module, "Call")
         .def("__init__", &construct_call, nb::arg(), nb::arg(), nb::arg(), nb::arg(), nb::arg().none(),
             nb::keep_alive<1, 2>(), nb::keep_alive<1, 6>())
+        .def_prop_ro("position", [](Call& self) { return self.progress().position.load(); })
+        .def_prop_ro("has_waited", [](Call& self) { return self.progress().has_waited.load(); })
+        .def_prop_ro("has_open_failure", [](Call& self) { return self.progress().has_open_failure.load(); })
+        .def("stored_answers", [](Call& self) {
+            nb::list answers;
+            for (const auto& one : waiting([&] { return self.workflow().stored_answers(); }))
+                answers.append(nb::make_tuple(one.position, to_str(one.step)));
+            return answers;
+        })
+        .def_prop_ro("is_withdrawn", &Call::is_withdrawn)
         .def("withdraw", &Call::withdraw)
         .def("kill_job", [](Call& self, Text message) {
             self.workflow().halt(JobFailure(message, dead_letter()));

@@ -12,7 +12,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from . import _native
 from ._branches import Branches, in_step
-from ._errors import ConfigError, JobFailedError, WaitTimeoutError, interruption_for
+from ._errors import ConfigError, WaitTimeoutError, interruption_for
 from ._interrupts import cause_for_task, raise_if_due
 from ._jobs import (
     Job,
@@ -82,16 +82,16 @@ def _awaitable_call(
 
     @functools.wraps(method)
     async def variant(self: Delivery, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        async with self._own_branches().acall() as call:
+        async with self._own_branches().acall(is_step=False) as call:
+            if method.__name__ == "push":
+                name = args[0] if args else kwargs.get("name")
+                await self._own_branches().before_push(call, str(name))
 
             def work() -> R:
                 _async_call.set(call)
                 return method(self, *args, **kwargs)
 
-            answer = await self._own_branches().off_loop(call, work, waits=True)
-            if _reports_failure(answer):
-                self._own_branches().note_failure(JobFailedError())
-            return answer
+            return await self._own_branches().off_loop(call, work, waits=True)
 
     variant.__doc__ = f"Like `{method.__name__}`, for coroutines."
     return variant
@@ -169,7 +169,7 @@ class Delivery:
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, then of the members of `after_job_group`."""
-        return read_results(_native.Call(self._job, 0, False, set(), None).parents())
+        return read_results(_native.Call(self._job, 0, False, 0, None).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls `function` and stores its value, or returns the value of an earlier run.
@@ -310,13 +310,6 @@ class Delivery:
         if call := _async_call.get(None):
             return contextlib.nullcontext(call)
         return self._own_branches().call(blocks=True)
-
-
-def _reports_failure(answer: object) -> bool:
-    if isinstance(answer, JobGroupStatus):
-        return not answer.succeeded
-    results = answer if isinstance(answer, list) else [getattr(answer, "job", None)]
-    return any(isinstance(one, JobResult) and one.state != "done" for one in results)
 
 
 def _limit(timeout: Duration | None) -> int:

@@ -146,15 +146,20 @@ class Job:
     def fail(self, message: str, traceback: str, dies: bool, delay: int, /) -> None: ...
 
 class Call:
+    position: int  # these three are those of rowq::CallProgress
+    has_waited: bool
+    has_open_failure: bool
+    is_withdrawn: bool
     def __init__(
         self,
         job: Job,
         branch: int,
         in_except: bool,
-        follows_failures_of: set[int],
+        follows_failures_up_to: int,
         others_are_busy: Callable[[int], bool] | None,
         /,
     ) -> None: ...
+    def stored_answers(self) -> list[tuple[int, str]]: ...  # positions, and the names of steps
     def withdraw(self) -> None: ...
     def kill_job(self, message: str, /) -> NoReturn: ...  # even if the task catches DeadLetter
     # Returns a replayed value, or the message, type, data and hint of a replayed failure.

@@ -1,10 +1,10 @@
 """Runs the function of a durable step."""
 
-import asyncio
 import contextlib
 import functools
 import inspect
 import logging
+import time
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, ParamSpec, TypeVar, cast
 
@@ -52,7 +52,6 @@ class Steps:
         with self._branches.call(blocks=self._waits) as call:
             stored = call.begin_step(checked_name(name), options)
             while stored is None:
-                self._branches.note_new_work(call)
                 try:
                     with _inside_step():
                         value = interruptibly(function, *args, **kwargs)
@@ -70,15 +69,16 @@ class Steps:
         """Like `Delivery.astep`."""
         options = self._options_for(function, args, kwargs)
         returned = ResultType(self._codec, result_type(function))
-        async with self._branches.acall() as call:
+        async with self._branches.acall(is_step=True) as call:
 
             def run(work: Callable[..., Any], *arguments: object) -> Awaitable[Any]:
                 bound = functools.partial(work, *arguments)
                 return self._branches.off_loop(call, bound, self._waits, _is_stored)
 
+            began = time.monotonic()
             stored = await run(call.begin_step, checked_name(name), options)
             while stored is None:
-                self._branches.note_new_work(call)
+                await self._branches.before_new_work(call)
                 try:
                     with _inside_step():
                         called = function(*args, **kwargs)
@@ -89,8 +89,8 @@ class Steps:
                 else:
                     _warn_if_changed(name, options, describe_call(function, args, kwargs))
                     stored = await run(_finish, call, name, returned, value)
-            if isinstance(stored, tuple) and not stored[1]:
-                await asyncio.sleep(1)  # a TaskGroup that has cancelled the step does so again
+            if _was_cancelled(stored):
+                await self._branches.await_cancellation(call, began)
             return cast(R, returned.decode(_replayed(stored)))
 
     def _options_for(self, function: object, args: Any, kwargs: Any) -> dict[str, Any]:
@@ -104,8 +104,12 @@ class Steps:
 
 
 def _is_stored(answer: object) -> bool:
-    """The other two answers ask for an attempt of the step."""
-    return answer is not None and answer is not True
+    """None and True ask for an attempt of the step. A cancelled step is only cancelled again."""
+    return answer is not None and answer is not True and not _was_cancelled(answer)
+
+
+def _was_cancelled(answer: object) -> bool:
+    return isinstance(answer, tuple) and not answer[1]
 
 
 def _warn_if_changed(name: str, options: dict[str, Any], now: tuple[str, bool]) -> None:

@@ -264,7 +264,7 @@ def test_a_compensation_in_new_branches_is_one(run, trace):
     assert trace == ["charge", "release"]
 
 
-@pytest.mark.parametrize("depth", [1, 8])
+@pytest.mark.parametrize("depth", [0, 1, 8])
 def test_a_branch_that_forks_while_a_failure_ends_the_task_is_no_compensation(run, trace, depth):
     @run
     async def flow():
@@ -364,23 +364,170 @@ def test_a_timeout_of_a_step_that_forks_beside_a_failure_is_replayed(run, trace)
     assert trace == ["charge", "text", "text"]
 
 
-def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace):
+async def step_after(event, trace, name, failures=0):
+    await event.wait()
+    await rowq.current_job().astep(name, trace.do, name, failures)
+
+
+@pytest.mark.parametrize("next_call", ["step", "sleep"])
+def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace, next_call):
     @run
     async def flow():
-        job = rowq.current_job()
+        job, quoted, charged = rowq.current_job(), asyncio.Event(), asyncio.Event()
+        charge = asyncio.create_task(step_after(quoted, trace, "charge", 1))
+        charge.add_done_callback(lambda _: charged.set())
         await asyncio.gather(job.astep("quote", trace.do, "quote", 1), return_exceptions=True)
-        await job.astep("estimate", trace.do, "estimate")
-        charge = asyncio.create_task(job.astep("charge", trace.do, "charge", 1))
-
-        async def pack():
-            await asyncio.wait([charge])
-            await job.astep("pack", trace.do, "pack")
-
-        await asyncio.create_task(pack())
+        await (job.astep("estimate", int) if next_call == "step" else job.asleep("pause", 0))
+        quoted.set()
+        await asyncio.create_task(step_after(charged, trace, "pack"))
         await charge
 
     flow.result(SOON)
-    assert trace == ["quote", "estimate", "charge", "pack", "charge"]
+    assert trace == ["quote", "charge", "pack", "charge"]
+
+
+def test_a_replay_in_the_failed_branch_does_not_hide_a_compensation(run, trace):
+    async def pay(job):
+        try:
+            await job.astep("charge", trace.do, "charge", 9)
+        except Declined:
+            if job.attempt > 1:
+                await job.astep("lookup", trace.do, "lookup")
+                await asyncio.gather(job.astep("release", trace.do, "release"))
+            raise
+
+    @run
+    async def flow():
+        job = rowq.current_job()
+        if job.attempt == 1:
+            await job.astep("lookup", trace.do, "lookup")
+        await asyncio.gather(pay(job))
+
+    dies(flow, "no funds")
+    assert trace == ["lookup", "charge", "charge", "release"]
+
+
+async def in_task_group(work):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(work)
+
+
+async def by_wait(work):
+    [task], _ = await asyncio.wait([asyncio.create_task(work)])
+    task.result()
+
+
+async def by_as_completed(work):
+    for one in asyncio.as_completed([work]):
+        await one
+
+
+async def after_its_end(work):
+    future, ended = asyncio.ensure_future(work), asyncio.Event()
+    future.add_done_callback(lambda _: ended.set())
+    await ended.wait()
+    await future
+
+
+async def by_late_gather(work):
+    await after_its_end(asyncio.gather(work))
+
+
+async def by_wait_for(work):
+    await asyncio.wait_for(asyncio.create_task(work), SOON)
+
+
+JOINS = [
+    asyncio.create_task,
+    asyncio.gather,
+    asyncio.shield,
+    in_task_group,
+    by_wait,
+    by_wait_for,
+    by_as_completed,
+    after_its_end,
+    by_late_gather,
+]
+
+
+@pytest.mark.parametrize("join", JOINS)
+def test_a_task_that_has_joined_a_failure_compensates_for_it(run, trace, join):
+    async def is_paid(job):
+        with contextlib.suppress(Exception):
+            await join(job.astep("charge", trace.do, "charge", 1))
+            return True
+        return False
+
+    async def order(job):
+        if not await is_paid(job):
+            await job.astep("release", trace.do, "release", 1)
+
+    @run
+    async def flow():
+        await asyncio.gather(order(rowq.current_job()))
+
+    flow.result(SOON)
+    assert trace == ["charge", "release", "release"]
+
+
+@pytest.mark.parametrize("join", JOINS)
+def test_a_failure_that_the_main_task_has_joined_keeps_its_retry(run, trace, join):
+    @run
+    async def flow():
+        job, charged = rowq.current_job(), asyncio.Event()
+        pack = asyncio.create_task(step_after(charged, trace, "pack"))
+        try:
+            await join(job.astep("charge", trace.do, "charge", 1))
+        finally:
+            charged.set()
+            await pack
+
+    flow.result(SOON)
+    assert trace == ["charge", "pack", "charge"]
+
+
+def test_a_failure_that_escapes_from_a_late_join_keeps_its_retry(run, trace):
+    async def order(job, charged):
+        try:
+            await after_its_end(job.astep("charge", trace.do, "charge", 1))
+        finally:
+            charged.set()
+
+    @run
+    async def flow():
+        job, charged = rowq.current_job(), asyncio.Event()
+        await asyncio.gather(order(job, charged), step_after(charged, trace, "pack"))
+
+    flow.result(SOON)
+    assert sorted(trace) == ["charge", "charge", "pack"]
+
+
+def test_a_pool_compensates_for_a_failure_that_was_never_raised(run, trace):
+    @run
+    def flow():
+        job = rowq.current_job()
+        with ThreadPoolExecutor(1) as pool:
+            if pool.submit(job.step, "charge", trace.do, "charge", 1).exception():
+                pool.submit(job.step, "release", trace.do, "release", 1).result()
+
+    flow.result(SOON)
+    assert trace == ["charge", "release", "release"]
+
+
+def test_a_thread_that_has_joined_a_failure_compensates_for_it(run, trace):
+    def order(job, pool):
+        job.step("reserve", trace.do, "reserve")
+        with contextlib.suppress(Declined):
+            return pool.submit(job.step, "charge", trace.do, "charge", 1).result()
+        return job.step("release", trace.do, "release", 1)
+
+    @run
+    def flow():
+        with ThreadPoolExecutor(2) as pool:
+            pool.submit(order, rowq.current_job(), pool).result()
+
+    flow.result(SOON)
+    assert trace == ["reserve", "charge", "release", "release"]
 
 
 def test_a_failed_branch_takes_no_memory_for_each_of_its_siblings(run):
@@ -440,14 +587,16 @@ def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
     assert trace == ["charge", "release", "release"]
 
 
-def test_a_cancellation_during_the_storing_of_a_step_is_not_lost(run, trace):
+@pytest.mark.parametrize("forks", [False, True])
+def test_a_cancellation_during_the_storing_of_a_step_is_not_lost(run, trace, forks):
     @run
     async def flow():
         job = rowq.current_job()
 
         async def branch():
             await job.astep("first", asyncio.current_task().cancel)
-            await job.astep("second", trace.do, "second")
+            second = job.astep("second", trace.do, "second")
+            await (asyncio.gather(second) if forks else second)
 
         await asyncio.gather(branch(), return_exceptions=True)
 

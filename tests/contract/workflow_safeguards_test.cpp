@@ -292,9 +292,8 @@ TEST_P(WorkflowSafeguards, an_abandoned_step_does_not_run_again_once_the_job_has
 
 TEST_P(WorkflowSafeguards, a_failure_that_a_parallel_branch_has_stored_is_retried_after_a_crash) {
     const auto crashed = take_new();
-    const std::set<std::uint64_t> no_branch;
-    fail(Workflow(crashed).in_branch({.id = 1, .follows_failures_of = no_branch}).begin_step("a"));
-    Workflow(crashed).in_branch({.id = 2, .follows_failures_of = no_branch}).step("b", [] {});
+    fail(Workflow(crashed).in_branch({.id = 1, .follows_failures_up_to = 0}).begin_step("a"));
+    Workflow(crashed).in_branch({.id = 2, .follows_failures_up_to = 0}).step("b", [] {});
     auto replay = take_over();
     EXPECT_THROW(step(replay, "a"), StepFailed);
     replay.settle(retry());

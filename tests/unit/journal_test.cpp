@@ -107,12 +107,33 @@ TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {
     EXPECT_EQ(outcome({.id = 1}, {}), handled);
     EXPECT_EQ(outcome({.id = 1}, {.id = 2}), seen);
     EXPECT_EQ(outcome({.id = 1}, {.id = 2, .is_in_catch = true}), handled);
-    using Ids = std::set<std::uint64_t>;
-    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .follows_failures_of = Ids{1}}), handled);
-    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failures_of = Ids{2}}), seen);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 2, .follows_failures_up_to = 1}), handled);
     EXPECT_EQ(outcome({.id = 1}, {.id = 3}), handled);
-    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failures_of = Ids{}}), seen);
-    EXPECT_EQ(outcome({}, {.id = 3, .follows_failures_of = Ids{}}), handled);
+    EXPECT_EQ(outcome({.id = 1}, {.id = 3, .follows_failures_up_to = 0}), seen);
+    EXPECT_EQ(outcome({}, {.id = 3, .follows_failures_up_to = 0}), handled);
+}
+
+TEST_F(StepJournal, keeps_a_failure_open_that_is_later_than_those_which_a_branch_follows) {
+    const auto first = std::make_shared<CallProgress>(), second = std::make_shared<CallProgress>();
+    fail_in({.id = 1, .progress = first});
+    fail_in({.id = 1, .progress = second});
+    go_on_in({.id = 2, .follows_failures_up_to = 1});
+    EXPECT_FALSE(first->has_open_failure);
+    EXPECT_TRUE(second->has_open_failure);
+}
+
+TEST_F(StepJournal, lists_only_the_answers_that_a_call_will_replay) {
+    load(
+        {{.name = {"job", Type::step, 0, "charge"}, .state = handled, .ended = 5},
+         {.name = {"job", Type::sleep, 0, "pause"}, .ended = 1},
+         {.name = {"job", Type::step, 0, "ship"}, .state = retry, .ended = 2},
+         {.name = {"job", Type::event_deadline}, .ended = 3},
+         {.name = {"job", Type::progress}, .ended = 4},
+         {.name = {"job", Type::parents}, .ended = 6}});
+    std::string listed;
+    for (const auto& one : journal.unused_answers())
+        listed += std::to_string(one.position) + one.step + ";";
+    EXPECT_EQ(listed, "1;5charge;");
 }
 
 TEST_F(StepJournal, attributes_a_catch_to_the_branchs_own_failure_until_it_has_left_that_catch) {

@@ -38,6 +38,7 @@ Call::Call(
 Call::~Call() { end(); }
 
 void Call::end() noexcept {
+    if (branch.progress) branch.progress->position = record.ended;
     if (has_name_) run->free_name(record.name.type, record.name.name);
     run->branches.end_call(branch);
 }
@@ -57,7 +58,7 @@ void Call::fail(std::optional<std::string> value) {
 // Lets the branches that were started together with this one make their first calls. A quick failure would
 // otherwise take them for its compensation, which is safe but costs it its retry.
 void Call::open_failure() {
-    if (branch.id != Branch::main && !branch.follows_failures_of)
+    if (branch.id != Branch::main && !branch.follows_failures_up_to)
         std::this_thread::sleep_until(began_at_ + Branches::idle_time);
     run->recorder.open_failure(record, branch);
 }
@@ -68,6 +69,7 @@ void Call::wait(std::vector<Wait> waits) const {
     for (const auto& one : waits) {
         if (one.until) look_again = std::min(look_again, *one.until - store.now());
     }
+    if (branch.progress) branch.progress->has_waited = true;
     run->branches.wait(branch, std::move(waits), look_again);
 }
 

@@ -44,6 +44,21 @@ std::optional<Record> Journal::find(const StepName& name) const {
     return uses->second.unused.at(name.occurrence);
 }
 
+std::vector<StoredAnswer> Journal::unused_answers() const {
+    std::vector<StoredAnswer> answers;
+    for (const auto& [key, uses] : uses_) {
+        for (const auto& [occurrence, record] : uses.unused) {
+            const auto& name = record.name;
+            if (record.state == Record::State::retry || name.is_internal() || name.is_deadline() ||
+                name.type == StepName::Type::parents)
+                continue;
+            answers.push_back({record.ended, name.type == StepName::Type::step ? name.name : ""});
+        }
+    }
+    std::ranges::sort(answers, {}, &StoredAnswer::position);
+    return answers;
+}
+
 std::int64_t Journal::next_position(std::int64_t serial) {
     return last_position_ = std::max(last_position_ + 1, std::min(serial, max_position));
 }
@@ -89,7 +104,8 @@ Journal::Use Journal::next(
 void Journal::open_failure(Record failure, const Branch& branch) {
     branches_with_failures_.insert(branch.id);
     has_had_failure_ = true;
-    open_.push_back({std::move(failure), branch.id, branches_.size()});
+    open_.push_back({std::move(failure), branch.id, branches_.size(), branch.progress});
+    if (branch.progress) branch.progress->has_open_failure = true;
 }
 
 bool Journal::acts_on(const Branch& branch, const OpenFailure& failure) const {
@@ -97,16 +113,19 @@ bool Journal::acts_on(const Branch& branch, const OpenFailure& failure) const {
     // A branch that catches an exception without having had a failure has joined another branch.
     if (branch.is_in_catch && !branches_with_failures_.contains(branch.id)) return true;
     const bool is_new = branches_.at(branch.id) >= failure.earlier_branches;
-    if (!branch.follows_failures_of) return is_new;
-    return branch.follows_failures_of->contains(failure.branch) ||
+    if (!branch.follows_failures_up_to) return is_new;
+    return failure.record.ended <= *branch.follows_failures_up_to ||
            (is_new && failure.branch == Branch::main);
 }
 
 std::vector<Record> Journal::before_new_work(const Branch& branch) {
     using enum Record::State;
     std::vector<Record> changes;
-    for (auto& failure : open_)
-        change_failure(failure.record, acts_on(branch, failure) ? handled : seen, changes);
+    for (auto& failure : open_) {
+        const bool is_handled = acts_on(branch, failure);
+        change_failure(failure.record, is_handled ? handled : seen, changes);
+        if (is_handled && failure.progress) failure.progress->has_open_failure = false;
+    }
     std::erase_if(
         open_, [](const OpenFailure& one) { return one.record.state == Record::State::handled; });
     return changes;

@@ -45,6 +45,9 @@ public:
     [[nodiscard]] std::optional<Record> find(const StepName& name) const;
     void add(const Record& stored);
 
+    // Returns the answers of steps and waits that this run has yet to replay, by rising position.
+    [[nodiscard]] std::vector<StoredAnswer> unused_answers() const;
+
     // Returns the last step or wait that earlier runs have finished, unless this run has got to it.
     [[nodiscard]] std::optional<Record> unreached_latest() const {
         return latest_ ? find(*latest_) : std::nullopt;
@@ -76,7 +79,8 @@ private:
     struct OpenFailure {
         Record record;
         std::uint64_t branch;
-        std::size_t earlier_branches; // how many branches had made a call by then
+        std::size_t earlier_branches;           // how many branches had made a call by then
+        std::shared_ptr<CallProgress> progress; // may be null
     };
 
     [[nodiscard]] bool acts_on(const Branch& branch, const OpenFailure& failure) const;

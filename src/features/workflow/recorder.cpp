@@ -100,6 +100,7 @@ void Recorder::load() {
         if (auto record = Record::decode(std::move(row))) records.push_back(std::move(*record));
     }
     journal_.emplace(incarnation_, std::move(records));
+    stored_answers_ = journal_->unused_answers();
     is_loaded_ = true;
 }
 
@@ -108,6 +109,11 @@ const std::string& Recorder::incarnation() {
     const std::lock_guard lock(mutex_);
     static_cast<void>(journal());
     return incarnation_;
+}
+
+const std::vector<StoredAnswer>& Recorder::stored_answers() {
+    static_cast<void>(incarnation());
+    return stored_answers_;
 }
 
 bool Recorder::had_records() {
@@ -158,12 +164,12 @@ std::optional<Record> Recorder::find(const StepName& name) {
     return journal().find(name);
 }
 
-void Recorder::open_failure(Record failure, const Branch& branch) {
+void Recorder::open_failure(Record& failure, const Branch& branch) {
     const std::lock_guard lock(mutex_);
     confirmed_at_ = Steady::time_point::min();
     if (failure.state == Record::State::retry)
         failure.ended = journal().next_position(store_.next_serial());
-    journal().open_failure(std::move(failure), branch);
+    journal().open_failure(failure, branch);
 }
 
 void Recorder::before_new_work(Record& record, const Branch& branch) {

@@ -29,13 +29,14 @@ public:
     void watch(const std::shared_ptr<consume::Job>& job);
     [[nodiscard]] bool had_records();
     [[nodiscard]] const std::string& incarnation();
+    [[nodiscard]] const std::vector<StoredAnswer>& stored_answers();
 
     // These four are those of Journal. next() halts the run if the replay differs.
     [[nodiscard]] Record next(
         StepName::Type type, const std::string& name, const Journal::Arguments& arguments,
         const Branch& branch);
     [[nodiscard]] std::optional<Record> find(const StepName& name);
-    void open_failure(Record failure, const Branch& branch);
+    void open_failure(Record& failure, const Branch& branch); // gives a new failure its position
     // Throws Interrupted if the job has to stop. Otherwise stores the failures that the work may depend on.
     void before_new_work(Record& record, const Branch& branch);
 
@@ -88,9 +89,10 @@ private:
     std::atomic<Steady::time_point> confirmed_at_ = Steady::now();
     std::atomic<bool> has_caught_up_ = false; // with the earlier runs
     std::atomic<bool> has_progressed_ = false;
-    std::atomic<bool> is_loaded_ = false; // the next two members no longer change
+    std::atomic<bool> is_loaded_ = false; // the next three members no longer change
     std::string incarnation_;
     bool had_records_ = false;
+    std::vector<StoredAnswer> stored_answers_;
 
     std::mutex
         mutex_; // guards what follows; held while the records are read and while failures are stored

@@ -372,6 +372,11 @@ Workflow Workflow::in_branch(Branch branch) const {
     return copy;
 }
 
+std::vector<StoredAnswer> Workflow::stored_answers() const {
+    return detail::workflow::halting_on_errors(
+        *run_, [&] { return run_->recorder.stored_answers(); });
+}
+
 void Workflow::halt(const JobFailure& failure) const {
     run_->branches.halt(std::make_exception_ptr(failure));
 }

@@ -86,7 +86,7 @@ struct ROWQ_API Interrupted {};
 /// For language bindings: what has become of one step or wait. rowq writes it, and any thread may read it.
 ///
 /// The *answer* of a call is its value or its failure. Each answer has a *position*, a positive number that is
-/// higher than those of the job's earlier answers. A replay keeps it.
+/// higher than those of the job's earlier answers. A replay keeps it. A sleep is answered when it ends.
 struct CallProgress {
     std::atomic<std::int64_t> position =
         0;                                ///< set at the end of the call; 0 if nothing is recorded
@@ -98,7 +98,7 @@ struct CallProgress {
 /// For language bindings: an answer that an earlier run of the job has stored.
 struct StoredAnswer {
     std::int64_t position = 0; ///< see CallProgress
-    std::string step;          ///< the name of the step; empty for a wait
+    std::string name;          ///< of the step or wait
 };
 
 /// One of the parallel lines of work in a handler. Each thread that a handler starts is one, so only coroutines

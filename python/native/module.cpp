@@ -800,7 +800,7 @@ void define_call(nb::module_& module) {
         .def("stored_answers", [](Call& self) {
             nb::list answers;
             for (const auto& one : waiting([&] { return self.workflow().stored_answers(); }))
-                answers.append(nb::make_tuple(one.position, to_str(one.step)));
+                answers.append(nb::make_tuple(one.position, to_str(one.name)));
             return answers;
         })
         .def_prop_ro("is_withdrawn", &Call::is_withdrawn)

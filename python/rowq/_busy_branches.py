@@ -19,7 +19,7 @@ _WAITING_MODULES = ("threading", "asyncio.locks", "asyncio.queues", "asyncio.tas
 def has_busy_task(delivery: object, callers: set[asyncio.Task[Any]]) -> bool:
     """`callers` are the job's tasks that are in a call. This may run on any thread."""
     return any(
-        _is_at_work(task)
+        is_at_work(task)
         for loop in {one.get_loop() for one in callers}
         for task in asyncio.all_tasks(loop) - callers
         for context in gc.get_referents(task)  # Task.get_context() needs Python 3.12
@@ -40,7 +40,7 @@ def has_busy_thread(delivery: object) -> bool:
     return False
 
 
-def _is_at_work(task: asyncio.Task[Any]) -> bool:
+def is_at_work(task: asyncio.Task[Any]) -> bool:
     awaited = getattr(task, "_fut_waiter", None)
     if awaited is None or awaited.done():
         return True

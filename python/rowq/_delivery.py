@@ -8,7 +8,7 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from . import _native
 from ._branches import Branches, in_step
@@ -76,22 +76,26 @@ class Winner:
 
 
 def _awaitable_call(
-    method: Callable[Concatenate[Delivery, P], R],
+    method: Callable[Concatenate[Delivery, P], R], *, is_named: bool = True, has_value: bool = True
 ) -> Callable[Concatenate[Delivery, P], Coroutine[Any, Any, R]]:
-    """Like `awaitable`, but the call belongs to the asyncio task and not to its helper thread."""
+    """Like `awaitable`, but the call belongs to the asyncio task and not to its helper thread.
+
+    `is_named`: its first argument names a stored answer. `has_value`: it returns something that
+    even a cancelled task must get.
+    """
 
     @functools.wraps(method)
     async def variant(self: Delivery, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        async with self._own_branches().acall(is_step=False) as call:
-            if method.__name__ == "push":
-                name = args[0] if args else kwargs.get("name")
-                await self._own_branches().before_push(call, str(name))
+        name = (
+            checked_name(cast(str, args[0] if args else kwargs.get("name"))) if is_named else None
+        )
+        async with self._own_branches().acall(name, is_step=False) as call:
 
             def work() -> R:
                 _async_call.set(call)
                 return method(self, *args, **kwargs)
 
-            return await self._own_branches().off_loop(call, work, waits=True)
+            return await self._own_branches().off_loop(call, work, True, lambda _: has_value)
 
     variant.__doc__ = f"Like `{method.__name__}`, for coroutines."
     return variant
@@ -212,7 +216,7 @@ class Delivery:
 
         def insert(fields: list[dict[str, Any]]) -> list[tuple[Id, str]]:
             kept = [one | {"keep_result": one.get("keep_result") or 0} for one in fields]
-            with self._call() as call:
+            with self._call(name) as call:
                 return [(id, "inserted") for id in call.push(checked_name(name), arguments, kept)]
 
         pushed = self._task._publisher.through_middleware(new, insert)
@@ -221,7 +225,7 @@ class Delivery:
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
-        with self._call() as call:
+        with self._call(name) as call:
             call.sleep(checked_name(name), microseconds(duration, "duration"))
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
@@ -229,14 +233,14 @@ class Delivery:
 
         The job dies if it has received this event before. Use a signal in a loop.
         """
-        with self._call() as call:
+        with self._call(name) as call:
             if (value := call.wait_for_event(checked_name(name), _limit(timeout))) is None:
                 raise WaitTimeoutError(f'the event "{name}" was not sent in time')
         return decode(value)
 
     def wait_for_signal(self, name: str, timeout: Duration | None = None) -> Any:
         """Consumes the next `Job.signal`, and returns its value. Raises `WaitTimeoutError`."""
-        with self._call() as call:
+        with self._call(name) as call:
             if (value := call.wait_for_signal(checked_name(name), _limit(timeout))) is None:
                 raise WaitTimeoutError(f'the signal "{name}" was not sent in time')
         return decode(value)
@@ -262,7 +266,7 @@ class Delivery:
             [*map(checked_name, signals)],
             [*map(id_of, handles.values())],
         )
-        with self._call() as call:
+        with self._call(name) as call:
             self._check_children(call, targets[2])
             if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
                 raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
@@ -275,24 +279,24 @@ class Delivery:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
         jobs = list(jobs)
         ids = [id_of(job) for job in jobs]
-        with self._call() as call:
+        with self._call(None) as call:
             self._check_children(call, ids)
             results = read_results(call.wait_for_jobs(ids))
         return list(map(typed_result, jobs, results))
 
     def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:
         """Waits until a job group is complete."""
-        with self._call() as call:
+        with self._call(None) as call:
             return JobGroupStatus(*call.wait_for_job_group(name_of(group)))
 
     aparents = awaitable(parents)
     apush = _awaitable_call(push)
-    asleep = _awaitable_call(sleep)
+    asleep = _awaitable_call(sleep, has_value=False)
     await_for_event = _awaitable_call(wait_for_event)
     await_for_signal = _awaitable_call(wait_for_signal)
     await_for_any = _awaitable_call(wait_for_any)
-    await_for_jobs = _awaitable_call(wait_for_jobs)
-    await_for_job_group = _awaitable_call(wait_for_job_group)
+    await_for_jobs = _awaitable_call(wait_for_jobs, is_named=False)
+    await_for_job_group = _awaitable_call(wait_for_job_group, is_named=False)
 
     def _check_children(self, call: _native.Call, ids: list[Id]) -> None:
         if self._unrecorded_pushes.intersection(ids):
@@ -306,10 +310,10 @@ class Delivery:
             self._branches = self._branches or Branches(self._job, self._main, self)
             return self._branches
 
-    def _call(self) -> contextlib.AbstractContextManager[_native.Call]:
+    def _call(self, name: str | None) -> contextlib.AbstractContextManager[_native.Call]:
         if call := _async_call.get(None):
             return contextlib.nullcontext(call)
-        return self._own_branches().call(blocks=True)
+        return self._own_branches().call(name, blocks=True)
 
 
 def _limit(timeout: Duration | None) -> int:

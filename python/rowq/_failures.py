@@ -27,18 +27,10 @@ class _Failure:
         self.call = call
         self.branch = branch
         self.error = error  # None if the call has returned its failure, as wait_for_jobs() does
-        self.task = _joins.current_task()
-        self.joiners = Joiners(self.task)
+        self.future = _joins.awaited_as()
+        self.joiners = Joiners(self.future)
         self._pools = set(map(_joins.pool_of, threading.enumerate()))
         self._frames = {*_joins.own_stack(), *_frames_of(error)}
-
-    def was_joined_by_unknown_task(self, main: object) -> bool:
-        """Whether a task that was not waiting for the failed one may have awaited it since."""
-        return any(
-            _joins.may_have_been_read(one)
-            and not (isinstance(main, asyncio.Task) and _joins.has_taken(main, one))
-            for one in self.joiners.unawaited
-        )
 
     def may_have_caused_thread_work(self, main: object) -> bool:
         """Whether another branch has got the exception, and may have given this thread its work."""
@@ -62,8 +54,9 @@ class OpenFailures:
     def add(self, call: _native.Call, branch: object, error: BaseException | None) -> None:
         """Call it in the failed branch, just before that branch gets the failure."""
         self._count += 1
-        self._note_existing_branches()
-        self._failures.append(_Failure(self._count, call, branch, error))
+        failure = _Failure(self._count, call, branch, error)
+        self._note_existing_branches(failure.future)
+        self._failures.append(failure)
 
     def clear(self) -> None:
         self._failures.clear()
@@ -72,20 +65,11 @@ class OpenFailures:
         """Returns the position up to which the calling branch follows failures, or 0."""
         if not (others := [one for one in self._still_open() if one.branch is not branch]):
             return 0
-        stack = set(_joins.own_stack())
-        if any(_joins.catcher_of(one.error) in stack for one in others):
-            follows = True
-        elif isinstance(branch, asyncio.Task):
-            follows = any(
-                not self._ran_beside(branch, one) or one.was_joined_by_unknown_task(self._main)
-                for one in others
-            )
+        stack = _joins.own_stack()
+        if isinstance(branch, asyncio.Task):
+            follows = self._task_follows(branch, stack, others)
         else:
-            work = _joins.own_thread_work()
-            follows = is_first_call and any(
-                not self._existed_at(work, one) or one.may_have_caused_thread_work(self._main)
-                for one in others
-            )
+            follows = _catches(stack, others) or (is_first_call and self._thread_follows(others))
         # A reaction to one failure may also undo the steps that have failed beside it.
         return max(one.call.position for one in self._failures) if follows else 0
 
@@ -96,20 +80,66 @@ class OpenFailures:
         """
         if task is self._main or not (failures := self._still_open()):
             return []
-        joiners = Joiners(task).tasks
+        joiners, joined_late = Joiners(task).tasks, self._joined_late(_joins.own_stack())
         return [
             one.joiners
             for one in failures
-            if one.was_joined_by_unknown_task(self._main)
-            or (not self._existed_at(task, one) and self._has_sibling_among(joiners, one))
+            if one in joined_late
+            or (
+                not self._existed_at(task, one)
+                and any(self._ran_beside(joiner, one) for joiner in joiners)
+            )
         ]
+
+    def joiners(self) -> list[Joiners]:
+        """Returns those of every failure."""
+        return [one.joiners for one in self._still_open()]
+
+    def _task_follows(self, task: Task, frames: list[FrameType], failures: list[_Failure]) -> bool:
+        is_sibling = all(self._ran_beside(task, one) for one in failures)
+        return not is_sibling or _catches(frames, failures) or bool(self._joined_late(frames))
+
+    def _thread_follows(self, failures: list[_Failure]) -> bool:
+        work = _joins.own_thread_work()
+        earlier = [one for one in failures if not self._existed_at(work, one)]
+        if (future := _joins.awaited_as()) is None:
+            return bool(earlier) or any(
+                one.may_have_caused_thread_work(self._main) for one in failures
+            )
+        # With `await asyncio.to_thread(job.step, ...)`, it is the task that goes on.
+        if earlier and (task := _joins.task_awaiting(future)) and task is not self._main:
+            return self._task_follows(task, _joins.frames_of_task(task), earlier)
+        return bool(earlier)
+
+    def _joined_late(self, frames: list[FrameType]) -> set[_Failure]:
+        """Returns the failures that the task with these frames may have read without waiting.
+
+        It may have read a finished task that it has in a variable. It may also have read one that
+        nobody was awaiting, unless that one evidently belongs to the main task.
+        """
+        ended = [one for one in self._failures if one.future and one.future.done()]
+        if not ended:
+            return set()
+        main_frames = _joins.frames_of_task(self._main)
+        own, mains = _joins.futures_in(frames), _joins.futures_in(main_frames)
+
+        def was_read(failure: _Failure, future: _joins.Future) -> bool:
+            is_mains = future in mains or _joins.catcher_of(failure.error) in main_frames
+            return _joins.may_have_been_read(future) and (future in own or not is_mains)
+
+        return {
+            one
+            for one in ended
+            if any(was_read(one, future) for future in one.joiners.unawaited)
+            or any(was_read(one, future) for future in own & {one.future, *one.joiners.tasks})
+        }
 
     def _still_open(self) -> list[_Failure]:
         self._failures = [one for one in self._failures if one.call.has_open_failure]
         return self._failures
 
-    def _note_existing_branches(self) -> None:
-        tasks = asyncio.all_tasks() if _joins.current_task() else set()
+    def _note_existing_branches(self, failed: _joins.Future | None) -> None:
+        tasks = asyncio.all_tasks(failed.get_loop()) if failed else set()
         for one in {*tasks, *_joins.all_thread_work()}.difference(self._first_seen):
             self._first_seen[one] = self._count
 
@@ -118,12 +148,14 @@ class OpenFailures:
         return seen is not None and seen <= failure.number
 
     def _ran_beside(self, task: Task, failure: _Failure) -> bool:
-        if failure.task is None or task.get_loop() is not failure.task.get_loop():
+        if failure.future is None or task.get_loop() is not failure.future.get_loop():
             return False
-        return self._existed_at(task, failure) and task not in failure.joiners.tasks
+        has_it = task is failure.future or task in failure.joiners.tasks
+        return self._existed_at(task, failure) and not has_it
 
-    def _has_sibling_among(self, tasks: set[Task], failure: _Failure) -> bool:
-        return any(self._ran_beside(one, failure) for one in tasks if one is not failure.task)
+
+def _catches(frames: list[FrameType], failures: list[_Failure]) -> bool:
+    return not set(frames).isdisjoint(_joins.catcher_of(one.error) for one in failures)
 
 
 def _frames_of(error: BaseException | None) -> list[FrameType]:

@@ -9,9 +9,12 @@ import contextlib
 import functools
 import gc
 import inspect
+import itertools
 import sys
 import threading
+import time
 import traceback
+from collections.abc import Iterable
 from concurrent.futures import Executor, ThreadPoolExecutor
 from concurrent.futures.thread import _worker, _WorkItem
 from types import FrameType
@@ -23,34 +26,50 @@ ThreadWork = (
     threading.Thread | concurrent.futures.Future[Any]
 )  # the future is that of a pool's item
 
+START_GRACE = 0.25  # seconds for threads that are started together; the same as in C++
+_SUBMITTERS = (
+    ThreadPoolExecutor.submit.__code__,
+    asyncio.BaseEventLoop.run_in_executor.__code__,
+    asyncio.wrap_future.__code__,
+)
 _STARTERS = (threading.Thread.start.__code__, ThreadPoolExecutor.submit.__code__)
+_COLLECTIONS = (list, tuple, set)
 _THREAD_MODULES = ("threading", "concurrent.futures.thread")
 
 
 class Joiners:
-    """Where the result of a task would go if the task ended now."""
+    """Where the result of a task or another future would go if it ended now."""
 
-    def __init__(self, task: Task | None) -> None:
+    def __init__(self, future: Future | None) -> None:
         self.tasks: set[Task] = set()  # those that wait for it, those that wait for them, and so on
+        self.cancellers: set[Task] = set()  # those of them whose cancellation would reach it
         self.groups: set[asyncio.TaskGroup] = set()  # the groups on that way
         self.unawaited: list[Future] = []  # where the way ends; any task may await these later
-        if task:
-            self._follow(task, set())
+        if future:
+            self._follow(future, set(), passes_cancellation=True)
+
+    def has_failed_group(self) -> bool:
+        """Whether a group has cancelled its tasks because one of them has failed."""
+        return any(vars(one)["_errors"] for one in self.groups)
 
     def aborting_groups(self) -> set[asyncio.TaskGroup]:
         """Returns the groups that hold back an exception until their cancelled tasks have ended."""
         return {one for one in self.groups if vars(one)["_aborting"] and vars(one)["_tasks"]}
 
-    def _follow(self, future: Future, visited: set[Future]) -> None:
+    def _follow(self, future: Future, visited: set[Future], *, passes_cancellation: bool) -> None:
         visited.add(future)
         waiters = {one for callback in _callbacks_of(future) for one in self._woken_by(callback)}
         if not waiters:
             self.unawaited.append(future)
         for waiter in waiters:
+            # Unlike the future of gather(), those of wait() and shield() cancel nothing.
+            passes = passes_cancellation and type(waiter) is not asyncio.Future
             if isinstance(waiter, asyncio.Task):
                 self.tasks.add(waiter)
+                if passes:
+                    self.cancellers.add(waiter)
             if waiter not in visited and not waiter.done():
-                self._follow(waiter, visited)
+                self._follow(waiter, visited, passes_cancellation=passes)
 
     def _woken_by(self, callback: object) -> list[Future]:
         owner = getattr(callback, "__self__", None)
@@ -70,6 +89,13 @@ def current_task() -> Task | None:
     return None
 
 
+def own_task() -> Task:
+    """Like `current_task`, for a coroutine."""
+    task = asyncio.current_task()
+    assert task is not None
+    return task
+
+
 def is_racing(task: Task) -> bool:
     """Whether the task is under `asyncio.wait(FIRST_COMPLETED)`."""
     return any(
@@ -78,15 +104,17 @@ def is_racing(task: Task) -> bool:
     )
 
 
-def postpone_timeouts(tasks: set[Task], seconds: float) -> None:
-    """Extends each `asyncio.timeout()` of the running loop that would cancel one of the tasks."""
+def timeouts_around(tasks: set[Future]) -> dict[asyncio.Timeout, float]:
+    """Returns each `asyncio.timeout()` that would cancel one of the tasks, with its deadline.
+
+    It finds only those of the running loop, and none under uvloop.
+    """
     timers = getattr(asyncio.get_running_loop(), "_scheduled", ())
-    owners = [getattr(timer._callback, "__self__", None) for timer in timers]
-    if timeouts := [one for one in owners if isinstance(one, asyncio.Timeout)]:
-        affected = tasks.union(*(Joiners(task).tasks for task in tasks))
-        for one in timeouts:
-            if vars(one)["_task"] in affected and (when := one.when()) is not None:
-                one.reschedule(when + seconds)
+    owners = [(getattr(one._callback, "__self__", None), one.when()) for one in timers]
+    if not (found := {one: when for one, when in owners if isinstance(one, asyncio.Timeout)}):
+        return {}
+    affected = tasks.union(*(Joiners(task).cancellers for task in tasks))
+    return {one: when for one, when in found.items() if vars(one)["_task"] in affected}
 
 
 def may_have_been_read(future: Future) -> bool:
@@ -94,17 +122,26 @@ def may_have_been_read(future: Future) -> bool:
     return future.done() and not future._log_traceback
 
 
-def has_taken(task: Task, future: Future) -> bool:
-    """Whether a suspended task is gathering a finished future, or has caught its exception."""
-    if future in getattr(getattr(task, "_fut_waiter", None), "_children", ()):
-        return True
-    catcher = catcher_of(future._exception)
-    coroutine: Any = task.get_coro()
+def frames_of_task(task: object) -> list[FrameType]:
+    """Returns the frames of a suspended task, or none if this is no task."""
+    frames = []
+    coroutine: Any = task.get_coro() if isinstance(task, asyncio.Task) else None
     while frame := getattr(coroutine, "cr_frame", None):
-        if frame is catcher:
-            return True
+        frames.append(frame)
         coroutine = coroutine.cr_await
-    return False
+    return frames
+
+
+def futures_in(frames: Iterable[FrameType]) -> set[Future]:
+    """Returns the futures that coroutines have in their variables, alone or in a collection."""
+    found: set[Future] = set()
+    for frame in filter(_is_coroutine, frames):
+        for value in list(frame.f_locals.values()):
+            if type(value) is dict:
+                found.update(_leading_futures(value), _leading_futures(value.values()))
+            else:
+                found.update(_leading_futures(value if type(value) in _COLLECTIONS else [value]))
+    return found
 
 
 def catcher_of(error: BaseException | None) -> FrameType | None:
@@ -125,6 +162,24 @@ def outermost_frame() -> FrameType:
 def own_thread_work() -> ThreadWork:
     item = _pool_variables(own_stack()).get("work_item")
     return item.future if item else threading.current_thread()
+
+
+def awaited_as() -> Future | None:
+    """Returns the calling task, or the future by which a task awaits the calling thread."""
+    if task := current_task():
+        return task
+    if isinstance(work := own_thread_work(), threading.Thread):
+        return None
+    deadline = time.monotonic() + START_GRACE
+    while not _destination_of(work) and _coroutine_submits() and time.monotonic() < deadline:
+        time.sleep(0.001)  # an item can start before run_in_executor() has wrapped its future
+    return _destination_of(work)
+
+
+def task_awaiting(future: Future) -> Task | None:
+    """Returns the task that awaits a future directly."""
+    owners = [getattr(one, "__self__", None) for one in _callbacks_of(future)]
+    return next((one for one in owners if isinstance(one, asyncio.Task)), None)
 
 
 def all_thread_work() -> set[ThreadWork]:
@@ -156,13 +211,34 @@ def pool_of(thread: threading.Thread) -> str:
     return thread.name.rpartition("_")[0] or thread.name
 
 
+def _destination_of(work: concurrent.futures.Future[Any]) -> Future | None:
+    destinations = [_captured(one, "destination") for one in vars(work)["_done_callbacks"]]
+    return next((one for one in destinations if isinstance(one, asyncio.Future)), None)
+
+
+def _coroutine_submits() -> bool:
+    return any(
+        any(one.f_code in _SUBMITTERS for one in stack) and any(map(_is_coroutine, stack))
+        for stack in map(_stack_from, sys._current_frames().values())
+    )
+
+
+def _is_coroutine(frame: FrameType) -> bool:
+    return bool(frame.f_code.co_flags & inspect.CO_COROUTINE)
+
+
+def _leading_futures(values: Iterable[Any]) -> Iterable[Future]:
+    """Stops early, so that a large list of other data costs nothing."""
+    return itertools.takewhile(lambda one: issubclass(type(one), asyncio.Future), values)
+
+
 def _callbacks_of(future: Future) -> list[object]:
     return [callback for callback, _ in future._callbacks or ()]
 
 
 def _captured(callback: object, name: str) -> object:
     """Returns a variable from the closure of one of asyncio's callbacks, or None."""
-    if not inspect.isfunction(callback) or callback.__module__ != "asyncio.tasks":
+    if not inspect.isfunction(callback) or not str(callback.__module__).startswith("asyncio."):
         return None
     cells = dict(zip(callback.__code__.co_freevars, callback.__closure__ or (), strict=True))
     return cells[name].cell_contents if name in cells else None

@@ -159,7 +159,7 @@ class Call:
         others_are_busy: Callable[[int], bool] | None,
         /,
     ) -> None: ...
-    def stored_answers(self) -> list[tuple[int, str]]: ...  # positions, and the names of steps
+    def stored_answers(self) -> list[tuple[int, str]]: ...  # positions and names
     def withdraw(self) -> None: ...
     def kill_job(self, message: str, /) -> NoReturn: ...  # even if the task catches DeadLetter
     # Returns a replayed value, or the message, type, data and hint of a replayed failure.

@@ -12,20 +12,23 @@ A job's first run has no stored answers, so nothing waits in it.
 
 import asyncio
 import bisect
+import contextlib
 import copy
 import math
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from . import _native
-from ._joins import Task, postpone_timeouts
+from ._busy_branches import is_at_work
+from ._joins import Future, Joiners, Task, awaited_as, own_task, timeouts_around
 
 NEW_WORK = math.inf  # the position of a step that has yet to run
 TICK = 0.005  # seconds between a coroutine's checks of other branches
 PATIENCE = 5  # seconds for a branch that is busy outside steps, as before a suspension
-_POSTPONE_INTERVAL = 0.1  # seconds; finding the timeouts costs too much for every tick
+_POSTPONE_INTERVAL = 0.025  # seconds; finding the timeouts costs too much for every tick
 _PROPAGATION_TURNS = 32  # of the event loop; an exception needs two for each nested gather()
 
 
@@ -39,6 +42,7 @@ async def let_exceptions_propagate() -> None:
 class _Turn:
     position: float
     task: Task
+    caller: Future
     yields_to_cancellation: bool
     woken: asyncio.Event = field(default_factory=asyncio.Event)
 
@@ -57,13 +61,16 @@ class ReplayOrder:
         self._has_busy_branch = has_busy_branch
         self._lock = threading.Lock()  # guards changes of what follows
         self.is_loaded = False
-        self._has_caught_up = False
-        self._expected: list[tuple[int, str]] = []  # positions and names of steps, sorted
+        self.has_caught_up = False
+        self._expected: list[int] = []  # the positions that later ones wait for, sorted
+        self._names: dict[int, str] = {}  # of the answers that no call has got yet, by position
+        self._answers_by_name = Counter[str]()
+        self._loops: set[asyncio.AbstractEventLoop] = set()
         self._turns: list[_Turn] = []  # sorted; only the first one watches the other branches
         self._fetching: dict[_native.Call, Task] = {}  # coroutines' calls that are not in _turns
         self._changed_at = self._postponed_at = time.monotonic()
         self._is_patient = True
-        self._last_has_failed = False
+        self._unwinding: set[Task] = set()  # who gets the latest answer, if it was a failure
         self._abort_cause: BaseException | None = None
 
     def load(self, call: _native.Call) -> None:
@@ -73,18 +80,21 @@ class ReplayOrder:
         answers = call.stored_answers()
         with self._lock:
             if not self.is_loaded:
-                self._expected = [one for one in answers if one[0]]
-                self._has_caught_up = not self._expected
+                self._names = {position: name for position, name in answers if position}
+                self._answers_by_name.update(self._names.values())
+                self._expected = list(self._names)
+                self.has_caught_up = not self._expected
                 self.is_loaded = True
 
-    def expects_step(self, name: str) -> bool:
-        with self._lock:
-            return any(step == name for _, step in self._expected)
+    def holds_back(self, name: str) -> bool:
+        """Whether the next call with this name is new work that has to wait for the replay."""
+        return not self.has_caught_up and self._answers_by_name[name] == 0
 
     def begin(self, call: _native.Call, task: Task) -> None:
         """Announces a call of a coroutine."""
         with self._lock:
             self._fetching[call] = task
+            self._loops.add(task.get_loop())
             self._changed_at = time.monotonic()
 
     def end(self, call: _native.Call, has_failed: bool) -> None:
@@ -93,10 +103,11 @@ class ReplayOrder:
             self.load(call)
         with self._lock:
             self._fetching.pop(call, None)
-            index = bisect.bisect_left(self._expected, (position,))
-            if index < len(self._expected) and self._expected[index][0] == position:
-                del self._expected[index]
-                self._last_has_failed = has_failed
+            if (name := self._names.pop(position, None)) is not None:
+                self._answers_by_name[name] -= 1
+                self._unwinding = _receivers() if has_failed else set()
+                with contextlib.suppress(ValueError):  # it has been skipped
+                    self._expected.remove(position)
             self._wake_first()
 
     def abort(self, cause: BaseException) -> None:
@@ -106,17 +117,25 @@ class ReplayOrder:
             self._wake_first()
 
     async def wait_for_turn(
-        self, call: _native.Call, position: float, *, yields_to_cancellation: bool = False
+        self,
+        call: _native.Call,
+        position: float,
+        caller: Future | None = None,
+        *,
+        yields_to_cancellation: bool = False,
     ) -> None:
         """Returns when the calling task may have the answer at `position`, or start new work.
 
+        If it waits on behalf of a thread, `caller` is the future by which that thread is awaited.
         With `yields_to_cancellation`, it also waits until no other branch can cancel the task.
         """
         self.load(call)
-        if self._has_caught_up:
+        if self.has_caught_up:
             return
+        turn = _Turn(position, own_task(), caller or own_task(), yields_to_cancellation)
         with self._lock:
-            turn = _Turn(position, self._fetching.pop(call), yields_to_cancellation)
+            self._fetching.pop(call, None)
+            self._loops.add(turn.task.get_loop())
             if not self._turns:
                 self._postponed_at = time.monotonic()
             bisect.insort(self._turns, turn, key=lambda one: one.position)
@@ -125,23 +144,26 @@ class ReplayOrder:
                 if self._turns[0] is turn and await self._has_stalled(turn):
                     self._skip_to(position)
                     return
-                await turn.sleep(polls=self._turns[0] is turn)
+                await turn.sleep(polls=self._turns[0] is turn or len(self._loops) > 1)
                 self._postpone_timeouts()
         finally:
             with self._lock:
                 self._turns.remove(turn)
-                self._fetching[call] = turn.task
+                if caller is None:
+                    self._fetching[call] = turn.task
                 self._wake_first()
 
     def _is_due(self, turn: _Turn) -> bool:
         with self._lock:
             if self._abort_cause and turn.position == NEW_WORK:
                 raise copy.copy(self._abort_cause)
-            if self._abort_cause or self._has_caught_up:
+            if len(self._loops) > 1 and time.monotonic() > self._changed_at + PATIENCE:
+                self.has_caught_up = True  # one loop may be blocked until another has its answer
+            if self._abort_cause or self.has_caught_up:
                 return True
             if turn.yields_to_cancellation or not self._expected:
                 return False
-            return turn.position <= self._expected[0][0]
+            return turn.position <= self._expected[0]
 
     async def _has_stalled(self, turn: _Turn) -> bool:
         """Whether no branch will ask for an earlier answer, or cancel the calling task."""
@@ -153,8 +175,16 @@ class ReplayOrder:
         if changed_at != self._changed_at or self._turns[0] is not turn:
             return False
         self._is_patient &= time.monotonic() < changed_at + PATIENCE
-        may_matter = self._expected or self._last_has_failed  # a `finally` can delay a failure
-        return not (may_matter and self._is_patient and self._has_busy_branch())
+        return not (self._is_patient and self._depends_on_busy_branch(turn))
+
+    def _depends_on_busy_branch(self, turn: _Turn) -> bool:
+        with self._lock:
+            lacks_answers = bool(self._expected) and self._expected[0] < turn.position
+            unwinding = self._unwinding - {turn.task, *self._fetching.values()}
+            unwinding -= Joiners(turn.caller).tasks
+        if any(not task.done() and is_at_work(task) for task in unwinding):
+            return True  # a `finally` may be delaying the failure
+        return lacks_answers and self._has_busy_branch()
 
     def _postpone_timeouts(self) -> None:
         """Waiting for a turn must not cause a timeout that the earlier runs did not have."""
@@ -162,15 +192,22 @@ class ReplayOrder:
             if (waited := time.monotonic() - self._postponed_at) < _POSTPONE_INTERVAL:
                 return
             self._postponed_at += waited
-            tasks = {one.task for one in self._turns}
-        postpone_timeouts(tasks, waited)
+            callers = {one.caller for one in self._turns}
+        for timeout, deadline in timeouts_around(callers).items():
+            timeout.reschedule(deadline + waited)
 
     def _skip_to(self, position: float) -> None:
         with self._lock:
-            del self._expected[: bisect.bisect_left(self._expected, (position,))]
-            self._has_caught_up = not self._expected
+            del self._expected[: bisect.bisect_left(self._expected, position)]
+            self.has_caught_up = not self._expected
 
     def _wake_first(self) -> None:
         self._changed_at = time.monotonic()
         for turn in self._turns[:1]:
             turn.task.get_loop().call_soon_threadsafe(turn.woken.set)
+
+
+def _receivers() -> set[Task]:
+    """Returns the tasks that an exception of the calling branch may pass through."""
+    future = awaited_as()
+    return Joiners(future).tasks | ({future} if isinstance(future, asyncio.Task) else set())

@@ -49,8 +49,8 @@ class Steps:
         """Like `Delivery.step`."""
         options = self._options_for(function, args, kwargs)
         returned = ResultType(self._codec, result_type(function))
-        with self._branches.call(blocks=self._waits) as call:
-            stored = call.begin_step(checked_name(name), options)
+        with self._branches.call(checked_name(name), blocks=self._waits) as call:
+            stored = call.begin_step(name, options)
             while stored is None:
                 try:
                     with _inside_step():
@@ -69,16 +69,15 @@ class Steps:
         """Like `Delivery.astep`."""
         options = self._options_for(function, args, kwargs)
         returned = ResultType(self._codec, result_type(function))
-        async with self._branches.acall(is_step=True) as call:
+        async with self._branches.acall(checked_name(name), is_step=True) as call:
 
             def run(work: Callable[..., Any], *arguments: object) -> Awaitable[Any]:
                 bound = functools.partial(work, *arguments)
                 return self._branches.off_loop(call, bound, self._waits, _is_stored)
 
             began = time.monotonic()
-            stored = await run(call.begin_step, checked_name(name), options)
+            stored = await run(call.begin_step, name, options)
             while stored is None:
-                await self._branches.before_new_work(call)
                 try:
                     with _inside_step():
                         called = function(*args, **kwargs)

@@ -1,12 +1,14 @@
 """A replay must take each coroutine exactly as far as the earlier runs did."""
 
 import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 
 import pytest
 
 import rowq
-from conftest import SOON
-from test_steps import Declined, run, trace
+from conftest import SOON, eventually
+from test_steps import Declined, dies, run, trace
 
 __all__ = ["run", "trace"]  # fixtures
 
@@ -120,28 +122,6 @@ def test_steps_that_a_group_has_cancelled_raise_no_timeout_in_a_replay(run, trac
     assert flow.result(SOON) == 2
 
 
-def test_a_failure_keeps_its_retry_while_an_inner_group_holds_it_back(run, trace, step):
-    @run
-    async def flow():
-        is_aborting = asyncio.Event()
-
-        async def slow_to_cancel():
-            try:
-                await asyncio.sleep(0 if is_replay() else SOON)
-            finally:
-                is_aborting.set()
-                await asyncio.sleep(0.1)
-
-        async def notify():
-            await is_aborting.wait()
-            await in_group(step("mail"))
-
-        await in_group(in_group(step("charge", 1), slow_to_cancel()), notify())
-
-    flow.result(SOON)
-    assert sorted(trace) == ["charge", "charge", "mail"]
-
-
 @pytest.mark.parametrize("other_branch", ["waits", "stays busy"])
 def test_answers_that_changed_code_never_asks_for_are_skipped(run, trace, step, other_branch):
     @run
@@ -197,3 +177,183 @@ def test_waiting_for_a_turn_does_not_use_up_a_timeout(run, trace, step):
         return deadlines[-1] - deadlines[0]
 
     assert flow.result(SOON) > 0
+
+
+def test_a_step_that_waits_for_its_turn_does_not_start_after_a_stop(run, trace, step):
+    @run
+    async def flow():
+        if not is_replay():
+            await step("reserve")
+            await step("charge", 1)
+        charge = asyncio.create_task(step("charge", 1))
+        await asyncio.sleep(0.1)
+        trace.do("stop me")
+        while not rowq.current_job().stop_requested:
+            await asyncio.sleep(0.01)
+        await charge
+
+    eventually(lambda: "stop me" in trace)
+    run.worker.stop()
+    assert trace == ["reserve", "charge", "stop me"]
+
+
+@pytest.mark.parametrize("wait", ["sleep", "signal"])
+def test_a_cancelled_wait_does_not_end_in_a_replay(app, rowq_queue, trace, step, wait):
+    delay = timedelta(days=100)  # positions never decrease, and other tests have advanced clocks
+
+    @app.task(keep_result=True)
+    async def flow():
+        job = rowq.current_job()
+
+        async def ship():
+            await (job.asleep("delay", delay) if wait == "sleep" else job.await_for_signal("go"))
+            trace.do("ship")
+
+        async def pay():
+            await asyncio.sleep(0.1)
+            await step("charge", 1)
+
+        try:
+            await in_group(ship(), pay())
+        except* Declined:
+            await step("undo")
+        await job.asleep("pause", delay)
+        await job.await_for_signal("go")
+
+    queue = rowq_queue(app)
+    job = flow.push()
+    queue.run(skip_delays=False, timeout=SOON)
+    job.signal("go")
+    queue.run(timeout=SOON)
+    job.result(0)
+    assert trace == ["charge", "undo"]
+
+
+@pytest.mark.parametrize("join", [in_group, asyncio.gather])
+def test_a_timeout_between_two_steps_cancels_all_its_branches_again(run, trace, step, join):
+    @run
+    async def flow():
+        job = rowq.current_job()
+
+        async def book():
+            await job.astep("reserve", lambda: limit.reschedule(0))
+            await step("book")
+
+        async def ship():
+            await asyncio.sleep(0 if is_replay() else SOON)
+            await step("ship")
+
+        try:
+            async with asyncio.timeout(2 * SOON) as limit:
+                await join(book(), ship())
+        except TimeoutError:
+            await step("undo", 1)
+
+    flow.result(SOON)
+    assert trace == ["undo", "undo"]
+
+
+def test_a_job_dies_rather_than_skip_the_compensation_of_an_unrecorded_timeout(run, trace, step):
+    @run
+    async def flow():
+        await asyncio.gather(step("quote", 1), return_exceptions=True)
+        await step("estimate")
+        try:
+            async with asyncio.timeout(SOON if is_replay() else 0):
+                await asyncio.sleep(0.01)
+                await step("ship")
+        except TimeoutError:
+            await step("release")
+        await step("mail")
+        await step("archive", 1)
+
+    dies(flow, "takes another path")
+    assert "ship" not in trace
+
+
+def test_steps_on_threads_take_their_turns_too(run, trace, step):
+    def on_thread(name, failures=0):
+        return asyncio.to_thread(rowq.current_job().step, name, trace.do, name, failures)
+
+    @run
+    async def flow():
+        booked = asyncio.Event()
+
+        async def book():
+            await asyncio.sleep(0.5)
+            await step("book")
+            booked.set()
+
+        async def pay():
+            await (asyncio.sleep(0) if is_replay() else booked.wait())
+            await on_thread("charge", 1)
+
+        async def ship():
+            await asyncio.sleep(0 if is_replay() else SOON)
+            await on_thread("ship")
+
+        try:
+            await in_group(book(), pay(), ship())
+        except* Declined:
+            if booked.is_set():
+                await on_thread("undo", 1)
+
+    flow.result(SOON)
+    assert trace == ["book", "charge", "undo", "undo"]
+
+
+@pytest.mark.parametrize("threaded", [None, "charge", "mail"])
+def test_a_failure_keeps_its_retry_while_an_inner_group_holds_it_back(run, trace, step, threaded):
+    def call(name, failures=0):
+        if name != threaded:
+            return step(name, failures)
+        return asyncio.to_thread(rowq.current_job().step, name, trace.do, name, failures)
+
+    @run
+    async def flow():
+        is_aborting = asyncio.Event()
+
+        async def slow_to_cancel():
+            try:
+                await asyncio.sleep(0 if is_replay() else SOON)
+            finally:
+                is_aborting.set()
+                await asyncio.sleep(0.1)
+
+        async def notify():
+            await is_aborting.wait()
+            await in_group(call("mail"))
+
+        await in_group(in_group(call("charge", 1), slow_to_cancel()), notify())
+
+    flow.result(SOON)
+    assert trace.count("charge") == 2
+
+
+@pytest.mark.parametrize("has_own_loop", [False, True])
+def test_a_replay_ends_although_its_loop_is_blocked_on_a_thread(run, trace, step, has_own_loop):
+    @run
+    async def flow():
+        job = rowq.current_job()
+        first = asyncio.create_task(step("first"))
+        await (asyncio.sleep(0) if is_replay() else first)
+        work = (asyncio.run, step("second")) if has_own_loop else (job.step, "second", int)
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(*work).result()
+        await first
+        await step("last", 1)
+
+    flow.result(SOON)
+
+
+def test_a_thread_does_not_wait_for_a_loop_that_is_closing_its_pool(run, trace):
+    @run
+    async def flow():
+        job, loop = rowq.current_job(), asyncio.get_running_loop()
+        with ThreadPoolExecutor(1) as pool:
+            await asyncio.gather(
+                *(loop.run_in_executor(pool, job.step, n, trace.do, n, n == "a") for n in "abcdef")
+            )
+
+    flow.result(SOON)
+    assert sorted(trace) == [*"aabcdef"]

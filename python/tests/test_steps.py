@@ -502,6 +502,28 @@ def test_a_failure_that_escapes_from_a_late_join_keeps_its_retry(run, trace):
     assert sorted(trace) == ["charge", "charge", "pack"]
 
 
+@pytest.mark.parametrize("sibling_has_the_task", [False, True])
+def test_a_sibling_acts_on_a_finished_task_only_if_it_has_it(run, trace, sibling_has_the_task):
+    async def pay(job):
+        with contextlib.suppress(Declined):
+            return await job.astep("charge", trace.do, "charge", 1) is None
+
+    async def sibling(charged, tasks):
+        await step_after(charged, trace, "mail")
+
+    @run
+    async def flow():
+        job, charged = rowq.current_job(), asyncio.Event()
+        payment = asyncio.create_task(pay(job))
+        payment.add_done_callback(lambda _: charged.set())
+        known = [payment] if sibling_has_the_task else []
+        await asyncio.gather(*known, sibling(charged, known))
+        assert job.attempt > 1
+
+    flow.result(SOON)
+    assert trace.count("charge") == (1 if sibling_has_the_task else 2)
+
+
 def test_a_pool_compensates_for_a_failure_that_was_never_raised(run, trace):
     @run
     def flow():

@@ -300,6 +300,27 @@ TEST_P(WorkflowSafeguards, a_failure_that_a_parallel_branch_has_stored_is_retrie
     EXPECT_EQ(step(take(), "a", "retried"), "retried");
 }
 
+// On SQLite, the failure cannot be stored until the step's transaction has ended.
+TEST_P(WorkflowSafeguards, a_step_commits_while_a_parallel_branch_waits_to_store_a_failure) {
+    const auto job = take_new();
+    const auto charge = std::make_shared<CallProgress>();
+    const auto in_branch = [&](std::uint64_t id, std::shared_ptr<CallProgress> progress = {}) {
+        return Workflow(job).in_branch(
+            {.id = id, .follows_failures_up_to = 0, .progress = std::move(progress)});
+    };
+    auto charging = in_branch(1, charge).begin_step("charge");
+    std::future<void> compensation;
+    in_branch(2).step("write", [&](Tx& tx) {
+        tx.run("SELECT 1");
+        compensation = std::async(std::launch::async, [&] {
+            fail(std::move(charging));
+            in_branch(1).step("release", [] {});
+        });
+        EXPECT_TRUE(eventually([&] { return charge->position > 0 && !charge->has_open_failure; }));
+    });
+    EXPECT_NO_THROW(compensation.get());
+}
+
 TEST_P(WorkflowSafeguards, a_quick_failure_gives_its_sibling_branches_time_to_start) {
     const auto job = take_new();
     const auto start = std::chrono::steady_clock::now();

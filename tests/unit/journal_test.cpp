@@ -96,6 +96,15 @@ TEST_F(StepJournal, takes_only_a_finished_step_for_the_latest) {
     EXPECT_FALSE(journal.unreached_latest());
 }
 
+TEST_F(StepJournal, misses_a_compensation_until_the_run_is_past_it) {
+    load(
+        {{.name = {"job", Type::step, 0, "undo"}, .ended = 1, .follows_unrecorded_error = true},
+         mail(0, "a")});
+    EXPECT_TRUE(journal.skipped_compensation());
+    replay({"a"});
+    EXPECT_FALSE(journal.skipped_compensation());
+}
+
 TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {
     const auto outcome = [&](const Branch& failing, const Branch& next) {
         load({});
@@ -125,15 +134,16 @@ TEST_F(StepJournal, keeps_a_failure_open_that_is_later_than_those_which_a_branch
 TEST_F(StepJournal, lists_only_the_answers_that_a_call_will_replay) {
     load(
         {{.name = {"job", Type::step, 0, "charge"}, .state = handled, .ended = 5},
-         {.name = {"job", Type::sleep, 0, "pause"}, .ended = 1},
+         {.name = {"job", Type::sleep, 0, "pause"}, .value = "2", .ended = 1},
+         {.name = {"job", Type::sleep, 0, "longer"}, .value = "4", .ended = 7},
          {.name = {"job", Type::step, 0, "ship"}, .state = retry, .ended = 2},
          {.name = {"job", Type::event_deadline}, .ended = 3},
          {.name = {"job", Type::progress}, .ended = 4},
          {.name = {"job", Type::parents}, .ended = 6}});
     std::string listed;
-    for (const auto& one : journal.unused_answers())
-        listed += std::to_string(one.position) + one.step + ";";
-    EXPECT_EQ(listed, "1;5charge;");
+    for (const auto& one : journal.unused_answers(3'000))
+        listed += std::to_string(one.position) + one.name + ";";
+    EXPECT_EQ(listed, "5charge;2001pause;");
 }
 
 TEST_F(StepJournal, attributes_a_catch_to_the_branchs_own_failure_until_it_has_left_that_catch) {

@@ -38,7 +38,7 @@ Call::Call(
 Call::~Call() { end(); }
 
 void Call::end() noexcept {
-    if (branch.progress) branch.progress->position = record.ended;
+    if (branch.progress) branch.progress->position = record.answer_position();
     if (has_name_) run->free_name(record.name.type, record.name.name);
     run->branches.end_call(branch);
 }

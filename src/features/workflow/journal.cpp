@@ -26,6 +26,8 @@ Journal::Journal(std::string incarnation, std::vector<Record> stored)
         if (record.state == Record::State::done && !record.name.is_internal() &&
             !record.name.is_deadline())
             latest_ = record.name;
+        if (record.state == Record::State::done && record.follows_unrecorded_error)
+            compensation_ = Record{.name = record.name, .ended = record.ended};
         add(std::exchange(record, {}));
     }
 }
@@ -44,7 +46,7 @@ std::optional<Record> Journal::find(const StepName& name) const {
     return uses->second.unused.at(name.occurrence);
 }
 
-std::vector<StoredAnswer> Journal::unused_answers() const {
+std::vector<StoredAnswer> Journal::unused_answers(std::int64_t now) const {
     std::vector<StoredAnswer> answers;
     for (const auto& [key, uses] : uses_) {
         for (const auto& [occurrence, record] : uses.unused) {
@@ -52,7 +54,9 @@ std::vector<StoredAnswer> Journal::unused_answers() const {
             if (record.state == Record::State::retry || name.is_internal() || name.is_deadline() ||
                 name.type == StepName::Type::parents)
                 continue;
-            answers.push_back({record.ended, name.type == StepName::Type::step ? name.name : ""});
+            if (const auto position = record.answer_position();
+                position <= std::max(now, last_position_))
+                answers.push_back({position, name.name});
         }
     }
     std::ranges::sort(answers, {}, &StoredAnswer::position);
@@ -69,6 +73,7 @@ Journal::Use Journal::next(
     const Branch& branch) {
     branches_.try_emplace(branch.id, branches_.size());
     if (!branch.is_in_catch) branches_with_failures_.erase(branch.id);
+    if (!branch.is_in_catch && branch.id == Branch::main) has_had_failure_ = false;
     auto& uses = uses_[{type, name}];
     if (uses.first_differed) return {{.name = {incarnation_, type, 0, name}}, true};
     while (uses.taken_early.erase(uses.next) > 0) ++uses.next;
@@ -96,6 +101,7 @@ Journal::Use Journal::next(
         !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
     if (differ && !(arguments.are_inferred && is_only_use)) return {std::move(record), true};
     uses.first_differed = differ;
+    if (compensation_ && record.ended >= compensation_->ended) compensation_.reset();
     has_had_failure_ |= record.state != Record::State::done;
     if (record.state == Record::State::handled) branches_with_failures_.insert(branch.id);
     return {std::move(record)};

@@ -46,11 +46,18 @@ public:
     void add(const Record& stored);
 
     // Returns the answers of steps and waits that this run has yet to replay, by rising position.
-    [[nodiscard]] std::vector<StoredAnswer> unused_answers() const;
+    // It omits the sleeps that have not ended at the position `now`.
+    [[nodiscard]] std::vector<StoredAnswer> unused_answers(std::int64_t now) const;
 
     // Returns the last step or wait that earlier runs have finished, unless this run has got to it.
     [[nodiscard]] std::optional<Record> unreached_latest() const {
         return latest_ ? find(*latest_) : std::nullopt;
+    }
+
+    // Returns the last step by which an earlier run has reacted to an exception from outside the steps, unless this
+    // run has got to that step or to a later one.
+    [[nodiscard]] std::optional<StepName> skipped_compensation() const {
+        return compensation_ ? std::optional(compensation_->name) : std::nullopt;
     }
 
     // Returns a position after those of all records, even if `serial` comes from a clock that is behind.
@@ -89,7 +96,8 @@ private:
     std::map<std::pair<StepName::Type, std::string>, Uses> uses_;
     std::int64_t last_position_ = 0;
     std::optional<StepName> latest_;
-    bool has_had_failure_ = false;
+    std::optional<Record> compensation_; // only its name and position
+    bool has_had_failure_ = false;       // since the main branch's last call outside a `catch`
     std::map<std::uint64_t, std::size_t> branches_; // numbered in the order of their first calls
     std::set<std::uint64_t> branches_with_failures_;
     std::vector<OpenFailure> open_;

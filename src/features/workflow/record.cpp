@@ -48,6 +48,16 @@ std::optional<StepName> StepName::deadline() const {
     return std::nullopt;
 }
 
+std::int64_t Record::answer_position() const {
+    if (name.type != StepName::Type::sleep || !value) return ended;
+    // Positions are about nanoseconds since 1970; see Store::next_serial(). The remainder tells
+    // apart sleeps that end in the same microsecond.
+    const auto microseconds = parse_number<std::int64_t>(*value).value_or(0);
+    return std::max(
+        ended,
+        std::clamp<std::int64_t>(microseconds, 0, INT64_MAX / 1'024) * 1'000 + ended % 1'000);
+}
+
 sql::Promise Record::encoded() const {
     return {
         .name = name.text(),

@@ -70,6 +70,9 @@ struct Record {
     bool follows_unrecorded_error =
         false; // the step ran in a `catch` that no step or wait had caused
 
+    // When the handler gets the answer. That is `ended`, except for a sleep, which is stored at its start.
+    [[nodiscard]] std::int64_t answer_position() const;
+
     // Leaves out the owner and the times; see Store::promise_of().
     [[nodiscard]] sql::Promise encoded() const;
     [[nodiscard]] static std::optional<Record> decode(

@@ -100,7 +100,7 @@ void Recorder::load() {
         if (auto record = Record::decode(std::move(row))) records.push_back(std::move(*record));
     }
     journal_.emplace(incarnation_, std::move(records));
-    stored_answers_ = journal_->unused_answers();
+    stored_answers_ = journal_->unused_answers(store_.next_serial());
     is_loaded_ = true;
 }
 
@@ -112,6 +112,7 @@ const std::string& Recorder::incarnation() {
 }
 
 const std::vector<StoredAnswer>& Recorder::stored_answers() {
+    if (!is_loaded_) store_.require_steps();
     static_cast<void>(incarnation());
     return stored_answers_;
 }
@@ -174,17 +175,20 @@ void Recorder::open_failure(Record& failure, const Branch& branch) {
 
 void Recorder::before_new_work(Record& record, const Branch& branch) {
     check_stop();
+    std::unique_lock storing(storing_failures_);
     std::unique_lock lock(mutex_);
     if (record.name.type == StepName::Type::step) reject_skipped_compensation();
-    for (const auto& failure : journal().before_new_work(branch)) try {
+    const auto failures = journal().before_new_work(branch);
+    record.began = journal().next_position(store_.next_serial());
+    lock.unlock();
+    for (const auto& failure : failures) try {
             // Otherwise another worker has stored its own outcome, which only a new run can replay.
             if (store_.write(store_.store_record(key_, failure)).back().affected == 0)
                 throw Interrupted();
         } catch (...) {
             halt(std::current_exception()); // before another branch can take the failure for stored
         }
-    record.began = journal().next_position(store_.next_serial());
-    lock.unlock();
+    storing.unlock();
     if (record.name.type == StepName::Type::step) check_stop_in_database();
     check_stop();
 }
@@ -192,13 +196,13 @@ void Recorder::before_new_work(Record& record, const Branch& branch) {
 // An exception from outside the steps cannot be replayed. If the handler has compensated for one, a run without it
 // would go on as if the undone steps were still in effect.
 void Recorder::reject_skipped_compensation() {
-    const auto skipped = journal().unreached_latest();
-    if (!skipped || !skipped->follows_unrecorded_error) return;
+    const auto skipped = journal().skipped_compensation();
+    if (!skipped) return;
     kill_job(fmt::format(
         "an earlier run has reacted with step \"{}\" to an exception from outside the steps, and this run takes "
         "another path: move the code that has failed into a step. Then use \"rowq redrive {} --from-step\" with "
         "the first step that must be repeated",
-        printable(skipped->name.label()), key_));
+        printable(skipped->label()), key_));
 }
 
 void Recorder::check_stop() {
@@ -342,11 +346,12 @@ void Recorder::add_cutoffs(Journal::Changes& changes) {
         changes.removed.push_back(*stored);
 }
 
-// A job can be released or cancelled at a shutdown, while a call still holds the mutex. Nothing has depended
+// A job can be released or cancelled at a shutdown, while a call still holds a mutex. Nothing has depended
 // on an open failure that is not stored, so those events need no change.
 void Recorder::add_effects(lifecycle::Event event, Effects& effects) {
     using enum lifecycle::Event;
     if (!is_loaded_ || event == release || event == cancel || event == remove) return;
+    const std::lock_guard storing(storing_failures_);
     const std::lock_guard lock(mutex_);
     auto changes = journal().settle(event);
     if (event == wait) add_cutoffs(changes);

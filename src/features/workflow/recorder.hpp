@@ -94,8 +94,10 @@ private:
     bool had_records_ = false;
     std::vector<StoredAnswer> stored_answers_;
 
-    std::mutex
-        mutex_; // guards what follows; held while the records are read and while failures are stored
+    // Held while failures are stored, so that no new work starts before that. Lock it before `mutex_`. The write
+    // may wait for the transaction of a parallel step, which needs `mutex_` to commit.
+    std::mutex storing_failures_;
+    std::mutex mutex_; // guards what follows; held while the records are read
     std::optional<Journal> journal_;
     bool knows_progress_ = false;
     std::optional<std::string> failed_parents_;

@@ -274,7 +274,9 @@ class Branches:
         if (branch := self._branch_of(task)) == self._main:
             return
         # After a quick failure, the rest of a loop that starts threads would look like a reaction.
-        if task is None:
+        if task is None and (future := awaited_as()):
+            self._loop_waits.wait_for(future.get_loop(), lambda: asyncio.sleep(0))
+        elif task is None:
             while time.monotonic() < began + START_GRACE and may_start_threads(self._main):
                 time.sleep(TICK)
             time.sleep(TICK)  # an idle thread may not have picked up its item yet
@@ -322,17 +324,19 @@ async def _let_failures_propagate(caller: Future, ways: list[Joiners]) -> None:
         await asyncio.sleep(TICK)
 
 
-def _has_busy_branch(of: "weakref.ref[Branches]") -> bool:
+def _has_busy_branch(of: "weakref.ref[Branches]", held: set[asyncio.Task[Any]]) -> bool:
     """The reference is weak, because the garbage collector does not look into a native call."""
     if (branches := of()) is None or (delivery := branches._delivery()) is None:
         return False
     with branches._changed:
-        callers = set(filter(None, [current_task(), *branches._calls.values()]))
+        callers = held.union(filter(None, branches._calls.values()))
     return has_busy_task(delivery, callers) or has_busy_thread(delivery)
 
 
 def _others_are_busy(of: "weakref.ref[Branches]", waits: int) -> bool:
-    return _has_busy_branch(of) or ((branches := of()) is not None and len(branches._calls) > waits)
+    return _has_busy_branch(of, set()) or (
+        (branches := of()) is not None and len(branches._calls) > waits
+    )
 
 
 def must_cancel(job: _native.Job) -> bool:

@@ -23,7 +23,7 @@ from dataclasses import dataclass, field
 
 from . import _native
 from ._busy_branches import is_at_work
-from ._joins import Future, Joiners, Task, awaited_as, own_task, timeouts_around
+from ._joins import Future, Joiners, Task, awaited_as, own_task, task_awaiting, timeouts_around
 
 NEW_WORK = math.inf  # the position of a step that has yet to run
 TICK = 0.005  # seconds between a coroutine's checks of other branches
@@ -55,9 +55,12 @@ class _Turn:
 
 
 class ReplayOrder:
-    """Thread safe. `has_busy_branch` tells whether a branch is at work outside its calls."""
+    """The turns of one run. Thread safe.
 
-    def __init__(self, has_busy_branch: Callable[[], bool]) -> None:
+    `has_busy_branch` tells whether a branch other than the given tasks is at work outside calls.
+    """
+
+    def __init__(self, has_busy_branch: Callable[[set[Task]], bool]) -> None:
         self._has_busy_branch = has_busy_branch
         self._lock = threading.Lock()  # guards changes of what follows
         self.is_loaded = False
@@ -180,11 +183,11 @@ class ReplayOrder:
     def _depends_on_busy_branch(self, turn: _Turn) -> bool:
         with self._lock:
             lacks_answers = bool(self._expected) and self._expected[0] < turn.position
-            unwinding = self._unwinding - {turn.task, *self._fetching.values()}
-            unwinding -= Joiners(turn.caller).tasks
+            held = {turn.task, *filter(None, (task_awaiting(one.caller) for one in self._turns))}
+            unwinding = self._unwinding.difference(held, self._fetching.values())
         if any(not task.done() and is_at_work(task) for task in unwinding):
             return True  # a `finally` may be delaying the failure
-        return lacks_answers and self._has_busy_branch()
+        return lacks_answers and self._has_busy_branch(held)
 
     def _postpone_timeouts(self) -> None:
         """Waiting for a turn must not cause a timeout that the earlier runs did not have."""

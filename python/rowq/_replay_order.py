@@ -183,7 +183,8 @@ class ReplayOrder:
     def _depends_on_busy_branch(self, turn: _Turn) -> bool:
         with self._lock:
             lacks_answers = bool(self._expected) and self._expected[0] < turn.position
-            held = {turn.task, *filter(None, (task_awaiting(one.caller) for one in self._turns))}
+            held = {one.task for one in self._turns}
+            held.update(filter(None, (task_awaiting(one.caller) for one in self._turns)))
             unwinding = self._unwinding.difference(held, self._fetching.values())
         if any(not task.done() and is_at_work(task) for task in unwinding):
             return True  # a `finally` may be delaying the failure

@@ -2,6 +2,9 @@
 
 A failure is replayed for good once the job has gone on after it. A step in a parallel branch does
 not count as going on, so each call needs the number of its branch.
+
+`_failures` decides which calls react to a failure, and `_replay_order` when a call gets its answer.
+This module applies both to each call, and handles its cancellation.
 """
 
 import asyncio
@@ -54,7 +57,7 @@ class Branches:
         self._changed = threading.Condition()  # guards what follows
         self._numbers = {main: 0}
         self._calls: dict[_native.Call, asyncio.Task[Any] | None] = {}  # those in progress
-        self._cancelled_calls: set[_native.Call] = set()  # those that still have to end
+        self._cancelled_calls: dict[_native.Call, asyncio.AbstractEventLoop] = {}  # until they end
         self._failures = OpenFailures(main)
         self._is_closed = False
         self._owed_cancellations: dict[asyncio.Task[Any], int] = {}  # see _owe_cancellation
@@ -82,7 +85,7 @@ class Branches:
             if self._take_owed_cancellation(task):
                 raise asyncio.CancelledError
             # gather() does not wait for cancelled tasks, but a compensation must come after them.
-            while self._cancelled_calls:
+            while task.get_loop() in self._cancelled_calls.values():
                 await asyncio.sleep(TICK)
             with self._changed:
                 ways = self._failures.followed_in_doubt(task)
@@ -100,7 +103,7 @@ class Branches:
                 except asyncio.CancelledError:
                     if not (is_step and self._cancel_inside_step(task)):
                         raise
-                    self._cancelled_calls.add(call)
+                    self._cancelled_calls[call] = asyncio.get_running_loop()
                 yield call
         except Suspended as error:
             self._order.abort(error)
@@ -130,7 +133,7 @@ class Branches:
                 await self._order.wait_for_turn(call, call.position)
         except asyncio.CancelledError:
             call.withdraw()
-            self._cancelled_calls.add(call)
+            self._cancelled_calls[call] = asyncio.get_running_loop()
             while not future.done():
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.wait([future])
@@ -138,6 +141,10 @@ class Branches:
                 raise
             self._owe_cancellation()
         return future.result()
+
+    def note_running(self, call: _native.Call) -> None:
+        """Call it before a coroutine runs the function of its step."""
+        self._order.note_running(call)
 
     async def await_cancellation(self, call: _native.Call, began: float) -> None:
         """Lets whatever has cancelled a step in an earlier run do so again, such as a TaskGroup.
@@ -201,7 +208,7 @@ class Branches:
             call = self._new_call(task, is_cancelled)
             self._calls[call] = task
             if is_cancelled:
-                self._cancelled_calls.add(call)
+                self._cancelled_calls[call] = asyncio.get_running_loop()
         has_failed = True
         try:
             if task and is_racing(task):
@@ -223,7 +230,7 @@ class Branches:
             finally:
                 with self._changed:
                     del self._calls[call]
-                    self._cancelled_calls.discard(call)
+                    self._cancelled_calls.pop(call, None)
                     self._changed.notify_all()
 
     def _withdraw_waits(self) -> None:

@@ -100,6 +100,11 @@ class ReplayOrder:
             self._loops.add(task.get_loop())
             self._changed_at = time.monotonic()
 
+    def note_running(self, call: _native.Call) -> None:
+        """No turn may wait for the function of a step, which may itself wait for that turn."""
+        with self._lock:
+            self._fetching.pop(call, None)
+
     def end(self, call: _native.Call, has_failed: bool) -> None:
         """Call it at the end of every call, also of a blocking one, which takes no turn."""
         if position := call.position:

@@ -78,6 +78,7 @@ class Steps:
             began = time.monotonic()
             stored = await run(call.begin_step, name, options)
             while stored is None:
+                self._branches.note_running(call)
                 try:
                     with _inside_step():
                         called = function(*args, **kwargs)

@@ -357,3 +357,31 @@ def test_a_thread_does_not_wait_for_a_loop_that_is_closing_its_pool(run, trace):
 
     flow.result(SOON)
     assert sorted(trace) == [*"aabcdef"]
+
+
+def test_a_retried_step_can_wait_for_a_new_one_although_its_name_has_an_answer(run, trace, step):
+    @run
+    async def flow():
+        job, packed = rowq.current_job(), asyncio.Event()
+
+        async def mail(user):
+            await (packed.wait() if is_replay() else asyncio.sleep(0))
+            trace.do(user, user == "ann")
+
+        async def mail_all():
+            one_at_a_time = asyncio.Lock()
+
+            async def mail_one(user):
+                async with one_at_a_time:
+                    await job.astep("mail", mail, user)
+
+            return await asyncio.gather(*map(mail_one, ["ann", "bob"]), return_exceptions=True)
+
+        mails = asyncio.create_task(mail_all())
+        if is_replay():
+            await step("pack")
+            packed.set()
+        assert not any(await mails)
+
+    flow.result(SOON)
+    assert trace == ["ann", "bob", "pack", "ann"]

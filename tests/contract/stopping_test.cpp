@@ -1,6 +1,7 @@
 // How stopping a broker treats jobs at each stage of processing.
 #include "support/matrix.hpp"
 
+#include <array>
 #include <atomic>
 #include <future>
 #include <mutex>
@@ -324,20 +325,33 @@ TEST_P(StoppingLeases, finishes_even_if_release_is_blocked) {
 TEST_P(StoppingLeases, releases_prefetched_jobs_without_a_grace_period) {
     // Enough to grow the prefetch window, but fewer than the 2,000 unsettled jobs that stop claims.
     constexpr int quick = 1'200;
-    insert_range(session(), 1, quick + 2'000);
+    // The window depends on measured times, and its jobs are released after a second. So a busy
+    // machine may need several rounds, each of quick jobs and then one that blocks at its gate.
+    constexpr int rounds = 5;
+    insert_range(session(), 1, rounds * quick + 2'000);
     Broker broker(database().url(), options().grace(0ms));
-    Gate gate;
-    broker.subscribe(jobs(), "q", [&](const std::string& payload) {
-        if (std::stoi(payload) > quick) gate.wait();
+    std::array<Gate, rounds> gates;
+    std::atomic<int> started = 0;
+    broker.subscribe(jobs(), "q", [&](const std::string&) {
+        if (const int number = ++started; number % quick == 0 && number <= rounds * quick)
+            gates.at(static_cast<std::size_t>(number / quick - 1)).wait();
     });
     broker.start();
-    const std::string waits = "attempt = 2 AND id > " + std::to_string(quick);
-    ASSERT_TRUE(eventually([&] { return count(waits) > 100; })) << recorder->troubles();
+    bool has_prefetched = false;
+    for (int blocked = 0; auto& gate : gates) {
+        blocked += quick;
+        EXPECT_TRUE(eventually([&] { return started == blocked; }));
+        const std::string waits = "attempt = 2 AND id > " + std::to_string(blocked);
+        has_prefetched = eventually(1s, [&] { return count(waits) > 100; });
+        if (has_prefetched) break;
+        gate.open();
+    }
+    EXPECT_TRUE(has_prefetched) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count("locked_until IS NOT NULL"), 0);
     EXPECT_LE(count("attempt = 2"), 1) << "none but the one whose handler had begun";
-    gate.open();
-    const Broker joined = std::move(broker); // joins the handler before the gate is destroyed
+    for (auto& gate : gates) gate.open();
+    const Broker joined = std::move(broker); // joins the handler before the gates are destroyed
 }
 
 // The first subscription has a prefetched job whose release blocks on a lock. The second must still

@@ -142,6 +142,7 @@ class OpenFailures:
         tasks = asyncio.all_tasks(failed.get_loop()) if failed else set()
         for one in {*tasks, *_joins.all_thread_work()}.difference(self._first_seen):
             self._first_seen[one] = self._count
+        del tasks  # inspecting the stacks has left this frame in a reference cycle
 
     def _existed_at(self, work: object, failure: _Failure) -> bool:
         seen = self._first_seen.get(work)

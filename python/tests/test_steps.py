@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import errno
+import gc
 import json
 import threading
 import time
@@ -564,12 +565,14 @@ def test_a_failed_branch_takes_no_memory_for_each_of_its_siblings(run):
                 await job.astep(f"charge {number} of {count}", decline)
             await all_failed.wait()
 
+        gc.disable()  # so that the result does not depend on when cycles are collected
         tracemalloc.start()
         try:
             await asyncio.gather(*map(branch, range(count)))
             return tracemalloc.get_traced_memory()[1] / count
         finally:
             tracemalloc.stop()
+            gc.enable()
 
     @run
     async def flow():

@@ -45,8 +45,12 @@ class Joiners:
         self.cancellers: set[Task] = set()  # those of them whose cancellation would reach it
         self.groups: set[asyncio.TaskGroup] = set()  # the groups on that way
         self.unawaited: list[Future] = []  # where the way ends; any task may await these later
-        if future:
-            self._follow(future, set(), passes_cancellation=True)
+        pending, visited = [(future, True)] if future else [], set()
+        while pending:  # a chain of tasks can be too long for recursion
+            one, passes_cancellation = pending.pop()
+            if one not in visited:
+                visited.add(one)
+                pending += self._add_waiters(one, passes_cancellation)
 
     def has_failed_group(self) -> bool:
         """Whether a group has cancelled its tasks because one of them has failed."""
@@ -56,8 +60,9 @@ class Joiners:
         """Returns the groups that hold back an exception until their cancelled tasks have ended."""
         return {one for one in self.groups if vars(one)["_aborting"] and vars(one)["_tasks"]}
 
-    def _follow(self, future: Future, visited: set[Future], *, passes_cancellation: bool) -> None:
-        visited.add(future)
+    def _add_waiters(self, future: Future, passes_cancellation: bool) -> list[tuple[Future, bool]]:
+        """Returns the unfinished waiters, and whether each can cancel the original future."""
+        unfinished = []
         waiters = {one for callback in _callbacks_of(future) for one in self._woken_by(callback)}
         if not waiters:
             self.unawaited.append(future)
@@ -68,8 +73,9 @@ class Joiners:
                 self.tasks.add(waiter)
                 if passes:
                     self.cancellers.add(waiter)
-            if waiter not in visited and not waiter.done():
-                self._follow(waiter, visited, passes_cancellation=passes)
+            if not waiter.done():
+                unfinished.append((waiter, passes))
+        return unfinished
 
     def _woken_by(self, callback: object) -> list[Future]:
         owner = getattr(callback, "__self__", None)

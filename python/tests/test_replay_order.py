@@ -385,3 +385,18 @@ def test_a_retried_step_can_wait_for_a_new_one_although_its_name_has_an_answer(r
 
     flow.result(SOON)
     assert trace == ["ann", "bob", "pack", "ann"]
+
+
+def test_a_failure_passes_through_a_long_chain_of_tasks(run, step):
+    async def after(previous):
+        await previous
+
+    @run
+    async def flow():
+        last = asyncio.create_task(step("charge", 1))
+        for _ in range(1_500):  # more than Python's recursion limit
+            last = asyncio.create_task(after(last))
+        [error] = await asyncio.gather(last, return_exceptions=True)
+        return type(error).__name__
+
+    assert flow.result(SOON) == "Declined"

@@ -463,6 +463,28 @@ TEST_P(DurableStepsOnLeases, do_not_go_on_after_compensating_for_an_error_outsid
     EXPECT_EQ(trace(), "reserve release reserve ship");
 }
 
+TEST_P(DurableStepsOnLeases, do_not_skip_a_compensation_because_another_branch_is_past_it) {
+    run([&](Flow flow) {
+        const auto audit = [&] {
+            std::async(std::launch::async, [&] { step(flow, "audit"); }).get();
+        };
+        // A background branch ends after the compensation, but is replayed before it.
+        const bool is_replay = ++runs > 1;
+        if (is_replay) audit();
+        try {
+            step(flow, "reserve");
+            if (!is_replay) throw Declined();
+            step(flow, "ship");
+        } catch (const Declined&) {
+            step(flow, "release");
+            audit();
+            throw;
+        }
+    });
+    EXPECT_EQ(fate(push("x")), dead);
+    EXPECT_EQ(trace(), "reserve release audit");
+}
+
 TEST_P(DurableStepsOnLeases, with_ever_new_names_renew_no_attempt) {
     run([&](Flow flow) { step(flow, std::to_string(++runs)), throw Declined(); });
     EXPECT_EQ(fate(push("x")), dead);

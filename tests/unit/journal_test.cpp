@@ -99,10 +99,19 @@ TEST_F(StepJournal, takes_only_a_finished_step_for_the_latest) {
 TEST_F(StepJournal, misses_a_compensation_until_the_run_is_past_it) {
     load(
         {{.name = {"job", Type::step, 0, "undo"}, .ended = 1, .follows_unrecorded_error = true},
-         mail(0, "a")});
-    EXPECT_TRUE(journal.skipped_compensation());
-    replay({"a"});
-    EXPECT_FALSE(journal.skipped_compensation());
+         mail(0, "a"),
+         mail(1, "b")});
+    const Branch main_branch, background{.id = 1}, other{.id = 2};
+    EXPECT_TRUE(journal.skipped_compensation(background));
+
+    replay({"a"}, background);
+    EXPECT_FALSE(journal.skipped_compensation(background));
+    EXPECT_TRUE(journal.skipped_compensation(main_branch));
+    EXPECT_TRUE(journal.skipped_compensation(other));
+
+    replay({"b"}, main_branch);
+    EXPECT_FALSE(journal.skipped_compensation(main_branch));
+    EXPECT_FALSE(journal.skipped_compensation(other));
 }
 
 TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {

@@ -63,6 +63,13 @@ std::vector<StoredAnswer> Journal::unused_answers(std::int64_t now) const {
     return answers;
 }
 
+std::optional<StepName> Journal::skipped_compensation(const Branch& branch) const {
+    if (!compensation_ || branches_past_compensation_.contains(Branch::main) ||
+        branches_past_compensation_.contains(branch.id))
+        return std::nullopt;
+    return compensation_->name;
+}
+
 std::int64_t Journal::next_position(std::int64_t serial) {
     return last_position_ = std::max(last_position_ + 1, std::min(serial, max_position));
 }
@@ -101,7 +108,8 @@ Journal::Use Journal::next(
         !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
     if (differ && !(arguments.are_inferred && is_only_use)) return {std::move(record), true};
     uses.first_differed = differ;
-    if (compensation_ && record.ended >= compensation_->ended) compensation_.reset();
+    if (compensation_ && record.ended >= compensation_->ended)
+        branches_past_compensation_.insert(branch.id);
     has_had_failure_ |= record.state != Record::State::done;
     if (record.state == Record::State::handled) branches_with_failures_.insert(branch.id);
     return {std::move(record)};

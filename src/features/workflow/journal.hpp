@@ -55,10 +55,9 @@ public:
     }
 
     // Returns the last step by which an earlier run has reacted to an exception from outside the steps, unless this
-    // run has got to that step or to a later one.
-    [[nodiscard]] std::optional<StepName> skipped_compensation() const {
-        return compensation_ ? std::optional(compensation_->name) : std::nullopt;
-    }
+    // branch or the main one has got to that step or to a later one. How far another branch has got says nothing
+    // about the path that these take.
+    [[nodiscard]] std::optional<StepName> skipped_compensation(const Branch& branch) const;
 
     // Returns a position after those of all records, even if `serial` comes from a clock that is behind.
     [[nodiscard]] std::int64_t next_position(std::int64_t serial);
@@ -97,7 +96,8 @@ private:
     std::int64_t last_position_ = 0;
     std::optional<StepName> latest_;
     std::optional<Record> compensation_; // only its name and position
-    bool has_had_failure_ = false;       // since the main branch's last call outside a `catch`
+    std::set<std::uint64_t> branches_past_compensation_;
+    bool has_had_failure_ = false; // since the main branch's last call outside a `catch`
     std::map<std::uint64_t, std::size_t> branches_; // numbered in the order of their first calls
     std::set<std::uint64_t> branches_with_failures_;
     std::vector<OpenFailure> open_;

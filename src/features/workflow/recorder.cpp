@@ -177,7 +177,7 @@ void Recorder::before_new_work(Record& record, const Branch& branch) {
     check_stop();
     std::unique_lock storing(storing_failures_);
     std::unique_lock lock(mutex_);
-    if (record.name.type == StepName::Type::step) reject_skipped_compensation();
+    if (record.name.type == StepName::Type::step) reject_skipped_compensation(branch);
     const auto failures = journal().before_new_work(branch);
     record.began = journal().next_position(store_.next_serial());
     lock.unlock();
@@ -195,8 +195,8 @@ void Recorder::before_new_work(Record& record, const Branch& branch) {
 
 // An exception from outside the steps cannot be replayed. If the handler has compensated for one, a run without it
 // would go on as if the undone steps were still in effect.
-void Recorder::reject_skipped_compensation() {
-    const auto skipped = journal().skipped_compensation();
+void Recorder::reject_skipped_compensation(const Branch& branch) {
+    const auto skipped = journal().skipped_compensation(branch);
     if (!skipped) return;
     kill_job(fmt::format(
         "an earlier run has reacted with step \"{}\" to an exception from outside the steps, and this run takes "

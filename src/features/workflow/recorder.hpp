@@ -69,7 +69,7 @@ private:
     void apply_earlier_progress();
     void apply_earlier_cutoffs();
     void add_cutoffs(Journal::Changes& changes);
-    void reject_skipped_compensation();
+    void reject_skipped_compensation(const Branch& branch);
     void check_stop_in_database();
     [[nodiscard]] std::optional<std::string> try_to_store(Record& record, const Effects& changes);
     [[nodiscard]] bool store_if_job_may_go_on(const Record& record);

@@ -271,6 +271,35 @@ def test_a_job_dies_rather_than_skip_the_compensation_of_an_unrecorded_timeout(r
     assert "ship" not in trace
 
 
+def test_a_step_that_outlasts_a_compensation_does_not_take_its_branch_past_it(run, trace, step):
+    @run
+    async def flow():
+        is_packing, is_released = asyncio.Event(), asyncio.Event()
+
+        async def check():
+            if not is_replay():
+                await is_packing.wait()
+                raise LookupError
+
+        async def pack():
+            is_packing.set()
+            await is_released.wait()
+
+        async def fulfil():
+            await rowq.current_job().astep("pack", pack)
+            await step("ship")
+
+        try:
+            await asyncio.gather(check(), fulfil())
+        except LookupError:
+            await step("release")
+            is_released.set()
+            raise
+
+    dies(flow, "takes another path")
+    assert trace == ["release"]
+
+
 def test_steps_on_threads_take_their_turns_too(run, trace, step):
     def on_thread(name, failures=0):
         return asyncio.to_thread(rowq.current_job().step, name, trace.do, name, failures)

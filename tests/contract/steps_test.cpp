@@ -481,7 +481,7 @@ TEST_P(DurableStepsOnLeases, do_not_skip_a_compensation_because_another_branch_i
             throw;
         }
     });
-    EXPECT_EQ(fate(push("x")), dead);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "another path", value_of(push("x")));
     EXPECT_EQ(trace(), "reserve release audit");
 }
 

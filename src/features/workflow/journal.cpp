@@ -108,7 +108,9 @@ Journal::Use Journal::next(
         !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
     if (differ && !(arguments.are_inferred && is_only_use)) return {std::move(record), true};
     uses.first_differed = differ;
-    if (compensation_ && record.ended >= compensation_->ended)
+    // A parallel step that was already running during the compensation may belong to the abandoned path.
+    const auto reached = branch.id == Branch::main ? record.ended : record.began;
+    if (compensation_ && reached >= compensation_->ended)
         branches_past_compensation_.insert(branch.id);
     has_had_failure_ |= record.state != Record::State::done;
     if (record.state == Record::State::handled) branches_with_failures_.insert(branch.id);

@@ -55,8 +55,8 @@ public:
     }
 
     // Returns the last step by which an earlier run has reacted to an exception from outside the steps, unless this
-    // branch or the main one has got to that step or to a later one. How far another branch has got says nothing
-    // about the path that these take.
+    // branch or the main one has got to that step or to a later one. A branch that went on after the compensation
+    // may do so again, but that does not show which path the main branch takes.
     [[nodiscard]] std::optional<StepName> skipped_compensation(const Branch& branch) const;
 
     // Returns a position after those of all records, even if `serial` comes from a clock that is behind.

@@ -99,10 +99,14 @@ ROWQ_CASES(ServerCrashes, cases_where([](const Case& c) { return c.server != Ser
 TEST_P(ServerCrashes, lose_no_row_and_finish_none_twice) {
     const int rows = scaled(2'000);
     insert_range(session(), 1, rows);
-    WorkerArguments arguments{{"workers", "2"}, {"sleep_us", "300"}, {"lease_ms", "1000"}};
+    WorkerArguments arguments{
+        {"workers", "2"}, {"sleep_us", "300"}, {"lease_ms", "1000"}, {"until", gate_file()}};
     const auto plain = start(arguments);
     arguments.emplace_back("ledger", "1");
     const auto writer = start(arguments);
+    // A worker exits if the server crashes during its startup, which goes on after start() has returned.
+    ASSERT_TRUE(eventually_running(*plain, 2) && eventually_running(*writer, 2));
+    open_gate();
     for (int round = 1; round <= 2; ++round) {
         const auto enough = static_cast<std::size_t>(rows * round / 4);
         ASSERT_TRUE(eventually([&] { return history().count("settled") >= enough; })) << round;

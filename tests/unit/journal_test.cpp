@@ -114,6 +114,14 @@ TEST_F(StepJournal, misses_a_compensation_until_the_run_is_past_it) {
     EXPECT_FALSE(journal.skipped_compensation(other));
 }
 
+TEST_F(StepJournal, finds_a_compensation_that_a_deploy_has_moved_to_another_branch) {
+    auto compensation = mail(0, "a");
+    compensation.follows_unrecorded_error = true;
+    load({compensation});
+    replay({"a"}, {.id = 1});
+    EXPECT_FALSE(journal.skipped_compensation({}));
+}
+
 TEST_F(StepJournal, tells_a_compensation_from_a_parallel_step) {
     const auto outcome = [&](const Branch& failing, const Branch& next) {
         load({});

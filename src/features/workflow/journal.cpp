@@ -108,6 +108,7 @@ Journal::Use Journal::next(
         !arguments.hash.empty() && !record.arguments.empty() && arguments.hash != record.arguments;
     if (differ && !(arguments.are_inferred && is_only_use)) return {std::move(record), true};
     uses.first_differed = differ;
+    if (compensation_ && record.ended == compensation_->ended) compensation_.reset();
     // A parallel step that was already running during the compensation may belong to the abandoned path.
     const auto reached = branch.id == Branch::main ? record.ended : record.began;
     if (compensation_ && reached >= compensation_->ended)

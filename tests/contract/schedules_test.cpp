@@ -515,12 +515,6 @@ TEST_P(SchedulesOnServers, pass_to_another_process_if_one_freezes) {
     const auto frozen = detail::db::open_database(database().url(), {.pool_size = 1});
     detail::cron::ScheduleStore store(*frozen, "jobs", {});
     const auto due = store.find("s").found.at(0);
-    if (mysql()) {
-        const auto fail = [](auto&) -> ScheduleInfo { throw Error(ErrorCode::publish, "no"); };
-        EXPECT_THROW(static_cast<void>(store.advance(due, fail)), Error);
-        const detail::db::Query timeout("SELECT @@wait_timeout > 1000");
-        EXPECT_EQ(frozen->read(std::array{detail::db::Call{&timeout, {}}})[0].at(0, 0), Value(1));
-    }
     const detail::db::Query insert("INSERT INTO jobs (payload) VALUES ('frozen')");
     std::optional<Broker> other;
     static_cast<void>(error_of([&] {

@@ -1,4 +1,5 @@
 // A lease is renewed while its handler runs, whatever happens to the process's other leases.
+#include "support/relay_to.hpp"
 #include "support/workers.hpp"
 
 namespace rowq::test { namespace {
@@ -123,6 +124,79 @@ TEST_P(GuardedLease, ends_when_its_worker_freezes) {
     holder->run("COMMIT");
     const auto other = start(arguments);
     EXPECT_TRUE(eventually_running(*other, 1));
+}
+
+// A worker's host disappears between two round trips of a transaction that has locked the job's row.
+class VanishedWorker : public FaultTest {
+protected:
+    void start_worker(WorkerArguments arguments) {
+        relay_.emplace(database());
+        arguments.emplace_back("url", relay_->url());
+        arguments.emplace_back("lease_ms", std::to_string(short_lease.count()));
+        worker_ = start(arguments);
+    }
+
+    void vanish_once_the_row_is_locked() {
+        relay_->go_silent_when([probe = std::shared_ptr(database().connect())] {
+            return probe->one("SELECT count(*) FROM jobs") == "1" &&
+                   probe->one(
+                       "SELECT count(*) FROM (SELECT id FROM jobs FOR UPDATE SKIP LOCKED) AS free") ==
+                       "0";
+        });
+    }
+
+    void expect_another_worker_to_finish_the_job() {
+        ASSERT_TRUE(eventually([&] { return relay_->is_silent(); }));
+        kill(*worker_);
+        const auto other = start({});
+        EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    }
+
+    void TearDown() override {
+        worker_.reset();
+        relay_.reset();
+        FaultTest::TearDown();
+    }
+
+    std::optional<RelayTo> relay_;
+    std::unique_ptr<Worker> worker_;
+};
+
+ROWQ_CASES(VanishedWorker, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
+           }));
+
+TEST_P(VanishedWorker, loses_a_job_that_it_was_claiming) {
+    start_worker({{"fifo", "all"}}); // takes several round trips on PostgreSQL too
+    vanish_once_the_row_is_locked();
+    add({.id = 1});
+    expect_another_worker_to_finish_the_job();
+}
+
+TEST_P(VanishedWorker, loses_a_job_that_it_was_acking_with_its_writes) {
+    session().run("CREATE TABLE ledger(job bigint, worker bigint, attempt bigint)");
+    add({.id = 1});
+    start_worker({{"ledger", "1"}, {"until", gate_file()}});
+    ASSERT_TRUE(eventually_running(*worker_, 1));
+    vanish_once_the_row_is_locked();
+    open_gate();
+    expect_another_worker_to_finish_the_job();
+}
+
+// PostgreSQL renews leases in one round trip.
+class VanishedWorkerOnMysql : public VanishedWorker {};
+
+ROWQ_CASES(VanishedWorkerOnMysql, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::lease &&
+                      (c.server == Server::mysql || c.server == Server::mariadb);
+           }));
+
+TEST_P(VanishedWorkerOnMysql, loses_a_job_whose_lease_it_was_renewing) {
+    add({.id = 1});
+    start_worker({{"until", gate_file()}});
+    ASSERT_TRUE(eventually_running(*worker_, 1));
+    vanish_once_the_row_is_locked();
+    expect_another_worker_to_finish_the_job();
 }
 
 }} // namespace rowq::test

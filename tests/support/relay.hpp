@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cstdlib>
+#include <functional>
 #include <list>
 #include <mutex>
 #include <stdexcept>
@@ -41,6 +42,7 @@ public:
         thread_.request_stop();
         wake();
         thread_.join();
+        for (const Line& line : lines_) end(line);
         ::close(listener_);
         ::close(wake_);
     }
@@ -55,6 +57,14 @@ public:
         hold_ = hold;
         for (const int begun = rounds_; rounds_ < begun + 2;) wake();
     }
+
+    // Checks `condition` before each reply, on the relay's thread. Once it holds, nothing passes any more,
+    // and the server does not learn that the client has gone. Call this at most once.
+    void go_silent_when(std::function<bool()> condition) {
+        silence_condition_ = std::move(condition);
+        has_silence_condition_ = true;
+    }
+    [[nodiscard]] bool is_silent() const noexcept { return is_silent_; }
 
     // Replaces `what` in replies with `by`, which must be as long. Earlier replacements stay.
     void replace(std::string what, std::string by) {
@@ -131,7 +141,7 @@ private:
     }
 
     void serve(const std::stop_token& stop) {
-        while (!stop.stop_requested()) {
+        while (!stop.stop_requested() && !is_silent_) {
             ++rounds_;
             connections_ = lines_.size();
             if (wait_for_input())
@@ -148,7 +158,6 @@ private:
             });
             if (cut) cut_ = false;
         }
-        for (const Line& line : lines_) end(line);
     }
 
     static void end(const Line& line) {
@@ -162,6 +171,8 @@ private:
         if (from < 0 || ::poll(&ready, 1, 0) <= 0) return true;
         char bytes[65536];
         const ssize_t count = ::recv(from, bytes, sizeof bytes, 0);
+        if (answer && has_silence_condition_ && silence_condition_()) is_silent_ = true;
+        if (is_silent_) return true;
         if (count <= 0) return false;
         passed = true;
         if (!answer) count_statements({bytes, static_cast<std::size_t>(count)});
@@ -199,6 +210,9 @@ private:
     int wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int listening_ = 0;
     std::atomic<bool> hold_{false};
+    std::function<bool()> silence_condition_;
+    std::atomic<bool> has_silence_condition_{false};
+    std::atomic<bool> is_silent_{false};
     std::atomic<int> rounds_{0};
     std::atomic<bool> cut_{false};
     std::atomic<int> round_trips_{0};

@@ -14,20 +14,17 @@ namespace rowq::detail::claim {
 
 namespace {
 
-RunCall run_on(db::Connection& session, LockWaitWarning& warning) {
-    return [&](const db::Call& call) {
-        return std::move(session.run({&call, 1}, {.lock_wait = &warning}).front());
-    };
+RunCall run_on(db::Connection& session, const db::Frame& frame) {
+    return [&](const db::Call& call) { return std::move(session.run({&call, 1}, frame).front()); };
 }
 
 // Runs the ack without committing. Throws if it changes no row, as when the claim was lost.
 void ack(
     const Queue& queue, db::Connection& session, const Content& content,
-    const LeaseTable::Tokens& tokens, LockWaitWarning& warning) {
-    const db::Frame frame{.lock_wait = &warning};
+    const LeaseTable::Tokens& tokens, const db::Frame& frame) {
     const auto acked = [&](std::optional<Timestamp> token) {
         if (confirms_token(queue, {}))
-            return settle_with_custom_sql(queue, content, {}, *token, run_on(session, warning));
+            return settle_with_custom_sql(queue, content, {}, *token, run_on(session, frame));
         return !changed_nothing(session.run(settlement_calls(queue, content, {}, token), frame));
     };
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
@@ -44,7 +41,7 @@ void ack(
 // every token and explains a failure.
 void ack_batch(
     const Queue& queue, db::Connection& session, std::span<const FinishedJob> jobs,
-    std::span<const LeaseTable::Tokens> tokens, LockWaitWarning& warning) {
+    std::span<const LeaseTable::Tokens> tokens, const db::Frame& frame) {
     std::vector<db::Call> calls;
     std::vector<std::size_t> first; // index of each job's first call
     for (std::size_t i = 0; jobs.size() > 1 && i < jobs.size() && !confirms_token(queue, {}); ++i) {
@@ -53,11 +50,10 @@ void ack_batch(
         for (auto& call : settlement_calls(queue, jobs[i].held->content, {}, token))
             calls.push_back(std::move(call));
     }
-    const auto results =
-        calls.empty() ? db::Results() : session.run(calls, {.lock_wait = &warning});
+    const auto results = calls.empty() ? db::Results() : session.run(calls, frame);
     for (std::size_t i = 0; i < jobs.size(); ++i) {
         if (results.empty() || results[first[i]].affected == 0)
-            ack(queue, session, jobs[i].held->content, tokens[i], warning);
+            ack(queue, session, jobs[i].held->content, tokens[i], frame);
     }
 }
 
@@ -150,10 +146,11 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
         if (acked.size() != size) throw incomplete_batch_error();
         LockWaitWarning warning(
             callbacks_, first.content.id, size == 1 ? "ack" : "settling the batch");
+        const db::Frame frame{.limits = {.idle = queue_.idle_timeout()}, .lock_wait = &warning};
         auto& session = open->session();
         // On Citus, the handler's writes and the ack may be on different servers.
-        queue_.shards->require_two_phase_commit(run_on(session, warning), first.content.shard);
-        ack_batch(queue_, session, acked, tokens, warning);
+        queue_.shards->require_two_phase_commit(run_on(session, frame), first.content.shard);
+        ack_batch(queue_, session, acked, tokens, frame);
         if (!effects.empty() || !records.empty())
             session.run(effects, {.lock_wait = &warning, .optional = records.optional()});
         open->commit();

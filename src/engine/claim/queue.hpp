@@ -95,10 +95,18 @@ struct Queue {
         return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
     }
 
+    // How long a transaction that has locked a job's row may wait for this process. Claims skip a locked row even
+    // after its lease has expired. The minimum keeps a short lease from costing a busy host its connections.
+    [[nodiscard]] std::chrono::seconds idle_timeout() const {
+        using std::chrono::seconds;
+        return std::clamp(std::chrono::ceil<seconds>(lease), seconds(5), db::default_idle_timeout);
+    }
+
     // Like the methods of Database, for work in one shard; see ShardMap::run(). Writes are retried
     // after a conflict.
     db::Results transact(
-        Shard shard, const db::RunOptions& options, const db::Database::Work& work) const {
+        Shard shard, db::RunOptions options, const db::Database::Work& work) const {
+        options.idle = idle_timeout();
         return shards->run(shard, options, [&](const db::RunOptions& adapted) {
             return db::retry_on_conflict(
                 database, [&] { return database.transact(work, adapted); });

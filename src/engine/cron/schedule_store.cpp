@@ -18,12 +18,6 @@ namespace {
 
 constexpr std::size_t max_schedule_error_bytes = 1'000;
 
-// Leaves out the calls whose statement the dialect does not need.
-std::vector<db::Call> needed_calls(std::vector<db::Call> calls) {
-    std::erase_if(calls, [](const db::Call& call) { return call.query->empty(); });
-    return calls;
-}
-
 Value to_epoch_ms(std::optional<Timestamp> time) {
     if (!time) return Null{};
     return std::int64_t{
@@ -200,45 +194,27 @@ void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error)
         {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
 }
 
-bool ScheduleStore::advance(
-    const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress) {
-    bool advanced = false;
-    const auto work = [&](db::Transaction& transaction) {
-        try {
-            advanced = advance_in(transaction, stored, enqueue, progress);
-        } catch (...) {
-            // The connection goes back to the pool, where it must not keep the short timeout.
-            if (const auto restore = needed_calls({db::make_call(sql_.restore_idle_time)});
-                !restore.empty())
-                static_cast<void>(db::capture_error([&] { return transaction.run(restore); }));
-            throw;
-        }
-        return db::Results{};
-    };
-    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
-    return advanced;
-}
-
 // The server limits the time between round trips, so that a frozen process loses the lock. The
 // results are tiny, so the server never has to wait until the process reads them.
-bool ScheduleStore::advance_in(
-    db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue,
-    const std::string& progress) const {
+bool ScheduleStore::advance(
+    const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress) {
     const auto& name = stored.info.schedule.name;
-    const auto locked = transaction.run(needed_calls(
-        {db::make_call(sql_.limit_idle_time), db::make_call(sql_.lock, {name, stored.revision})}));
-    const bool is_locked = locked.back().rows() > 0;
-    std::vector<db::Call> last;
-    if (is_locked) {
+    bool is_locked = false;
+    const auto work = [&](db::Transaction& transaction) {
+        const std::array lock{db::make_call(sql_.lock, {name, stored.revision})};
+        is_locked = transaction.run(lock).front().rows() > 0;
+        if (!is_locked) return transaction.finish({});
         const auto state = enqueue(transaction);
-        last.push_back(db::make_call(
+        std::vector last{db::make_call(
             sql_.advance,
             {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
-             state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
+             state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)})};
         if (!progress.empty()) last.push_back(save_progress(name, progress));
-    }
-    last.push_back(db::make_call(sql_.restore_idle_time));
-    static_cast<void>(transaction.finish(needed_calls(std::move(last))));
+        return transaction.finish(last);
+    };
+    auto limits = limits_;
+    limits.idle = sql::max_schedule_lock_idle;
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits); });
     return is_locked;
 }
 

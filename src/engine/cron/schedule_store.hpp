@@ -90,9 +90,6 @@ private:
     bool write(const db::Call& call, const std::vector<db::Call>& then);
     [[nodiscard]] db::Call save_progress(
         const std::string& name, const std::string& progress) const;
-    [[nodiscard]] bool advance_in(
-        db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue,
-        const std::string& progress) const;
 
     db::Database& database_;
     db::RunOptions limits_;

@@ -88,7 +88,8 @@ bool consume_signal(Call& call, const Promise& signal, std::string answer) {
         const auto reservation = call.run->context->reserve_connection();
         const auto open =
             call.store.database()->open_transaction({}); // rolls back unless committed
-        const auto results = open->session().run(claim::effect_calls(changes));
+        const auto results = open->session().run(
+            claim::effect_calls(changes), {.limits = {.idle = db::default_idle_timeout}});
         const std::pair changed(
             results[results.size() - 2].affected > 0, results.back().affected > 0);
         if (changed.first && changed.second) open->commit();

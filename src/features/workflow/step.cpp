@@ -186,7 +186,8 @@ bool StepCall::store_in(db::PooledTransaction& open, std::string value) {
     const bool has_snapshot = !sql.table().dialect.capabilities().single_writer &&
                               store.described().isolation() > Isolation::read_committed;
     if (!has_snapshot) last.push_back(store.bound(sql.select_jobs({&run().id, 1})));
-    const auto results = open.session().run(claim::effect_calls(last));
+    const auto results = open.session().run(
+        claim::effect_calls(last), {.limits = {.idle = db::default_idle_timeout}});
     const bool is_first = results[insert].affected > 0;
     if (is_first) {
         const auto rows =

@@ -206,7 +206,8 @@ db::Results run_within(
     } else {
         store.statements();
         db::retry_on_conflict(*database, [&] {
-            return database->transact(work_and_finish, {.use = db::Use::application});
+            return database->transact(
+                work_and_finish, {.use = db::Use::application, .idle = db::default_idle_timeout});
         });
     }
     if (within.client == nullptr || !within.client->in_transaction()) wake();

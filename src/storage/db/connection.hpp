@@ -27,6 +27,9 @@ enum class Use : std::uint8_t {
     renewal,     // of leases
 };
 
+// A client that pauses for this long between two of rowq's own statements has frozen or lost its host.
+inline constexpr std::chrono::seconds default_idle_timeout{30};
+
 struct RunOptions {
     // Response timeout, used if shorter than the statement timeout. On SQLite it limits the wait
     // for the write lock.
@@ -40,6 +43,9 @@ struct RunOptions {
     bool stays_local = false;     // on Citus: it needs no other node, so no settings are sent along
     // The work is done again if a crash of the server undoes it, so on PostgreSQL its commit does not wait for the disk.
     bool may_be_lost = false;
+    // If the run leaves a transaction open: until that ends, the server closes the session after waiting this
+    // long for a statement, which frees its locks. 0: unchanged, but see Database::transact(). Not on SQLite.
+    std::chrono::seconds idle{0};
 };
 
 // Notified repeatedly, on the waiting thread, while a run is blocked by another session's lock.
@@ -243,8 +249,10 @@ public:
 private:
     Results send(
         std::span<const Call> calls, bool commit, const OptionalWrites* optional = nullptr) {
-        const bool begin = std::exchange(frame_.begin, false);
-        return session_.run(calls, {begin, commit, frame_.limits, nullptr, optional});
+        const Frame frame{frame_.begin, commit, frame_.limits, nullptr, optional};
+        frame_.begin = false;
+        frame_.limits.idle = {}; // stays in effect
+        return session_.run(calls, frame);
     }
 
     Runner& session_;

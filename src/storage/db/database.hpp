@@ -174,7 +174,8 @@ public:
 
     // Runs `work` in a write transaction that is committed when this returns. `work` is called
     // after the connection or SQLite's write lock has been acquired, must end with
-    // Transaction::finish(), and may be retried from the start.
+    // Transaction::finish(), and may be retried from the start. With Use::engine or Use::renewal, `work` must
+    // not wait for anything slow, because `limits.idle` defaults to default_idle_timeout.
     //
     // On SQLite, the process's single writer commits queued transactions together, and a failure in
     // one does not affect the others. The writer waits if the database is locked.

@@ -60,6 +60,8 @@ Results ServerDatabase::read(std::span<const Call> calls, RunOptions limits) try
 }
 
 Results ServerDatabase::transact(const Work& work, RunOptions limits) {
+    if (limits.idle.count() == 0 && (limits.use == Use::engine || limits.use == Use::renewal))
+        limits.idle = default_idle_timeout;
     for (bool again = false;; again = true) {
         try {
             return retry_on_moved_row([&] {

@@ -473,8 +473,7 @@ std::map<Id, Timestamp> LeaseSet::renew_with_custom_sql(
         }
         return results;
     };
-    db::retry_on_conflict(
-        queue_.database, [&] { return queue_.database.transact(work, limits()); });
+    if (!round.empty()) queue_.transact(round.front().shard, limits(), work);
     return tokens;
 }
 

@@ -20,6 +20,9 @@ namespace {
 // Named locks outlive the transaction, so they must be released explicitly.
 constexpr std::string_view unlock_all = "DO RELEASE_ALL_LOCKS()";
 
+// MySQL has no idle timeout for one transaction, so the one of mysql_session_setup() is restored after it.
+constexpr std::string_view restore_idle_timeout = "SET SESSION wait_timeout = 31536000";
+
 // Returns the statement that sets the isolation level of the next transaction only.
 std::string_view isolation_statement(Isolation level) {
     constexpr std::array<std::string_view, 4> texts{
@@ -149,7 +152,7 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
                 check_moves(calls, results);
                 if (late_commit) {
                     command("COMMIT");
-                    unlock_names();
+                    clean_up_after_transaction();
                 }
                 return results;
             },
@@ -224,15 +227,22 @@ MysqlConnection::RunLayout MysqlConnection::append_run(
     if (run.frame.begin && run.frame.limits.isolation)
         add_setup(isolation_statement(*run.frame.limits.isolation));
     if (begin) add_setup("START TRANSACTION");
+    const bool stays_open = (in_transaction || begin) && !commit;
+    const bool waits_for_client = stays_open || (begin && one_at_a_time_);
+    layout.sets_idle_timeout = waits_for_client && run.frame.limits.idle.count() > 0;
+    if (layout.sets_idle_timeout)
+        add_setup(fmt::format("SET SESSION wait_timeout = {}", run.frame.limits.idle.count()));
     for (const Call& call : run.calls) add(call.query->text(), call.parameters);
     layout.locks =
         std::ranges::any_of(run.calls, [](const Call& call) { return call.takes_named_locks; });
     if (commit) add("COMMIT");
     layout.unlocks = commit && (layout.locks || names_locked_);
     if (layout.unlocks) add(unlock_all);
+    layout.restores_idle_timeout = commit && (layout.sets_idle_timeout || has_idle_timeout_);
+    if (layout.restores_idle_timeout) add(restore_idle_timeout);
     layout.commits = commit;
     layout.writes = commit || !(begin || in_transaction);
-    in_transaction = (in_transaction || begin) && !commit;
+    in_transaction = stays_open;
     return layout;
 }
 
@@ -257,6 +267,7 @@ Results MysqlConnection::receive(const RunLayout& layout) {
     completed_ = {};
     writes_ = layout.writes;
     names_locked_ |= layout.locks;
+    has_idle_timeout_ |= layout.sets_idle_timeout;
     for (std::size_t i = 0; i < layout.before; ++i) next_result(false);
     const bool each_commits = layout.writes && !layout.commits;
     for (const Call& call : layout.calls) completed_.push_back(call_result(call, each_commits));
@@ -264,6 +275,10 @@ Results MysqlConnection::receive(const RunLayout& layout) {
     if (layout.unlocks) {
         next_result(true);
         names_locked_ = false;
+    }
+    if (layout.restores_idle_timeout) {
+        next_result(true);
+        has_idle_timeout_ = false;
     }
     busy_ = mysql_more_results(handle_.get()) != 0 || !unsent_.empty();
     return std::exchange(completed_, {});
@@ -387,8 +402,9 @@ void MysqlConnection::reset_session() noexcept {
     }
 }
 
-void MysqlConnection::unlock_names() {
+void MysqlConnection::clean_up_after_transaction() {
     if (std::exchange(names_locked_, false)) command(unlock_all);
+    if (std::exchange(has_idle_timeout_, false)) command(restore_idle_timeout);
 }
 
 // Throws the error for a failed statement, and closes the connection if it is no longer usable. No
@@ -424,7 +440,7 @@ void MysqlConnection::rollback() noexcept {
                 command("ROLLBACK AND NO CHAIN NO RELEASE"); // overrides completion_type
                 session_state_.rolled_back();
             }
-            unlock_names();
+            clean_up_after_transaction();
         });
     } catch (...) {
         close();

@@ -101,9 +101,9 @@ public:
     [[nodiscard]] NativeSession native() override;
     void reset_session() noexcept override;
     void prepare(const Query& query) override;
-    // Also true while named locks that belong to a transaction have yet to be released.
+    // Also true while a transaction's named locks or idle timeout have yet to be removed.
     [[nodiscard]] bool in_transaction() const noexcept override {
-        return is_open() || names_locked_;
+        return is_open() || names_locked_ || has_idle_timeout_;
     }
 
     [[nodiscard]] bool transaction_intact() const noexcept override {
@@ -126,6 +126,8 @@ private:
         bool locks = false;   // takes named locks
         bool unlocks = false; // releases named locks after the COMMIT
         bool writes = false;  // commits its changes, explicitly or by autocommit
+        bool sets_idle_timeout = false;
+        bool restores_idle_timeout = false; // after the COMMIT
     };
 
     template <class Work>
@@ -151,7 +153,7 @@ private:
     [[nodiscard]] Result run_bound(const Call& call);
     Result command(std::string_view text, bool may_commit = true, bool with_names = false);
     void suspend_session_state(const Run& run);
-    void unlock_names();
+    void clean_up_after_transaction();
     void apply_required_settings();
     [[noreturn]] void fail(bool may_be_committed) {
         fail(failure_of(handle_.get()), may_be_committed);
@@ -175,7 +177,8 @@ private:
     bool first_failed_ = false; // the first result is an error
     bool writes_ = false;       // the statements whose results are being read commit changes
     bool names_locked_ = false;
-    Results completed_; // results of the calls before the one that failed
+    bool has_idle_timeout_ = false; // see RunOptions::idle
+    Results completed_;             // results of the calls before the one that failed
     MysqlLockTimeouts lock_timeouts_{shared_.statement_timeout};
 };
 

@@ -283,7 +283,10 @@ PostgresConnection::SentRun PostgresConnection::send_run(
         sent_parameters += call.parameters.size();
     }
     sent.before_commit = sent.pipeline.steps();
-    if (frame.commit) send_query(sent.pipeline, commit_query());
+    if (frame.commit)
+        send_query(sent.pipeline, commit_query());
+    else if (!implied) // after the calls, which may reset the settings of a handler
+        send_idle_timeout(sent.pipeline, frame.limits.idle);
     sent.names_columns = !run.calls.empty() && run.calls.back().from_user;
     sent.ends_by_commit = frame.commit;
     // A session that has already ended cannot commit.
@@ -308,6 +311,13 @@ void PostgresConnection::send_begin(PgPipeline& pipeline, const RunOptions& limi
     if (shared_.has_citus && !limits.stays_local)
         std::ranges::for_each(data_node_settings(), apply);
     apply(fmt::format("SET LOCAL lock_timeout = {}", lock_timeout));
+}
+
+void PostgresConnection::send_idle_timeout(PgPipeline& pipeline, std::chrono::seconds timeout) {
+    if (timeout.count() == 0) return;
+    const auto sql =
+        fmt::format("SET LOCAL idle_in_transaction_session_timeout = '{}s'", timeout.count());
+    pipeline.execute(shared_.rewrite(sql).c_str());
 }
 
 void PostgresConnection::send_query(

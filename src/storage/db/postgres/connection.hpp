@@ -123,6 +123,7 @@ private:
     [[nodiscard]] SentRun send_run(
         const Run& run, Deadline deadline, bool in_transaction, bool followed);
     void send_begin(PgPipeline& pipeline, const RunOptions& limits);
+    void send_idle_timeout(PgPipeline& pipeline, std::chrono::seconds timeout);
     void send_query(PgPipeline& pipeline, const Query& query, const PgParameterArrays& values = {});
     [[nodiscard]] bool suspend_server_timeouts(SentRun& sent) const;
     void finish_sending(SentRun& sent, bool sync = true);

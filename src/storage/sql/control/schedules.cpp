@@ -84,16 +84,9 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         control.on_duplicate("table_name, id", "job_id = " + p(2))));
     remove_progress = db::Query("DELETE FROM " + progress);
 
-    // MySQL has no setting for one transaction, so rowq's own wait_timeout must be restored.
-    limit_idle_time = db::Query(fmt::format(
-        fmt::runtime(control.pick(
-            "SELECT set_config('idle_in_transaction_session_timeout', '{}s', true)",
-            "SET SESSION wait_timeout = {}", "")),
-        max_schedule_lock_idle.count()));
     lock = db::Query(
         "SELECT 1 FROM " + table + unchanged + control.pick(skip_locked, skip_locked, ""));
     advance = change(", last_ms = " + p(4) + ", last_job = " + p(5) + ", skipped_ms = " + p(6));
-    restore_idle_time = db::Query(control.pick("", "SET SESSION wait_timeout = 31536000", ""));
     grants = "GRANT SELECT, INSERT, UPDATE, DELETE on " + table + ", " + requests + " to this user";
 }
 

@@ -51,12 +51,10 @@ struct ScheduleSql {
     db::Query save_progress;   // (key, text)
     db::Query remove_progress; // (key)
 
-    // The transaction that enqueues. The first and the last are empty where they are not needed.
-    db::Query limit_idle_time;
+    // The transaction that enqueues.
     db::Query lock; // (name, revision) -> a row, unless it has changed or is locked
     // (name, revision, next_ms, last_ms, last_job, skipped_ms)
     db::Query advance;
-    db::Query restore_idle_time;
 
     std::string grants; // the privileges that a user needs, for messages
 };

@@ -198,6 +198,7 @@ class RelayTest(unittest.TestCase):
     def expect_outage(self, relay, reason):
         """Job 1 waits, and all three views say why."""
         eventually(lambda: reason in relay.problems())
-        eventually(lambda: reason in self.rowq("explain", "1").stdout)
+        # The first line names the job's kind, which is its topic, even before a heartbeat reports the outage.
+        eventually(lambda: reason in self.rowq("explain", "1").stdout.partition("\n")[2])
         self.assertIn(reason, self.rowq("doctor", check=False).stdout)
         eventually(lambda: self.sql("SELECT attempt FROM rowq_jobs WHERE id = 1") == [(1,)])

@@ -49,6 +49,13 @@ TEST_P(IdleTimeouts, end_with_a_commit_or_a_rollback) {
     };
     EXPECT_THROW(open->transact(fail), Error);
     EXPECT_EQ(timeout_for(*open, Use::application), unlimited);
+
+    const auto give_up = [](detail::db::Transaction& transaction) -> detail::db::Results {
+        transaction.run({});
+        throw std::range_error("not a database error");
+    };
+    EXPECT_THROW(open->transact(give_up), std::range_error);
+    EXPECT_EQ(timeout_for(*open, Use::application), unlimited);
 }
 
 class IdleTimeoutsOnGalera : public IdleTimeouts {};

@@ -130,7 +130,7 @@ TEST_P(GuardedLease, ends_when_its_worker_freezes) {
 class VanishedWorker : public FaultTest {
 protected:
     void start_worker(WorkerArguments arguments) {
-        relay_.emplace(database());
+        if (!relay_) relay_.emplace(database());
         arguments.emplace_back("url", relay_->url());
         arguments.emplace_back("lease_ms", std::to_string(short_lease.count()));
         worker_ = start(arguments);
@@ -145,11 +145,11 @@ protected:
         });
     }
 
-    void expect_another_worker_to_finish_the_job() {
+    void expect_another_worker_to_finish_the_job(std::chrono::seconds bound = soon) {
         ASSERT_TRUE(eventually([&] { return relay_->is_silent(); }));
         kill(*worker_);
         const auto other = start({});
-        EXPECT_TRUE(eventually([&] { return count() == 0; }));
+        EXPECT_TRUE(eventually(bound, [&] { return count() == 0; }));
     }
 
     void TearDown() override {
@@ -181,6 +181,20 @@ TEST_P(VanishedWorker, loses_a_job_that_it_was_acking_with_its_writes) {
     vanish_once_the_row_is_locked();
     open_gate();
     expect_another_worker_to_finish_the_job();
+}
+
+// The server cannot send the rest of the result, so the session is not idle.
+TEST_P(VanishedWorker, loses_a_job_whose_large_payload_it_was_receiving) {
+    if (database().postgres()) { // a Unix socket has no send timeout
+        ROWQ_SKIP_IF(missing_tcp());
+        relay_.emplace(with_database(
+            std::getenv("ROWQ_TEST_POSTGRES_TCP"), session().one("SELECT current_database()")));
+    }
+    start_worker({});
+    vanish_once_the_row_is_locked();
+    session().run("INSERT INTO jobs (id, payload) VALUES (1, repeat('x', 12000000))");
+    constexpr std::chrono::seconds longest_send_timeout{60}; // MySQL's default net_write_timeout
+    expect_another_worker_to_finish_the_job(longest_send_timeout + soon);
 }
 
 // PostgreSQL renews leases in one round trip.

@@ -11,11 +11,8 @@ namespace rowq::test {
 
 class RelayTo : public Relay {
 public:
-    explicit RelayTo(const TestDatabase& database)
-        : Relay(
-              database.postgres() ? option_of(database.url(), "host") : "127.0.0.1",
-              port_of(database)),
-          url_(database.url()) {}
+    explicit RelayTo(const TestDatabase& database) : RelayTo(database.url()) {}
+    explicit RelayTo(const std::string& url) : Relay(host_of(url), port_of(url)), url_(url) {}
 
     // The connection URL that reaches the database through this relay.
     [[nodiscard]] std::string url() const { return url_with(host_and_port()); }
@@ -30,9 +27,13 @@ public:
     }
 
 private:
-    static std::string port_of(const TestDatabase& database) {
-        const std::string& url = database.url();
-        if (database.postgres()) return option_of(url, "port");
+    static std::string host_of(const std::string& url) {
+        if (auto host = option_of(url, "host"); !host.empty()) return host;
+        return "127.0.0.1";
+    }
+
+    static std::string port_of(const std::string& url) {
+        if (auto port = option_of(url, "port"); !port.empty()) return port;
         const auto colon = url.find(':', url.find('@'));
         return url.substr(colon + 1, url.find('/', colon) - colon - 1);
     }

@@ -45,12 +45,16 @@ constexpr std::array planner_defaults{
     Setting{"enable_seqscan", "on"}, Setting{"enable_sort", "on"}, Setting{"enable_hashjoin", "on"},
     Setting{"enable_mergejoin", "on"}, Setting{"plan_cache_mode", "auto"}};
 
-// Settings that are omitted behind a transaction pooler.
+// Settings that are omitted behind a transaction pooler. The server gives up on a silent client
+// after 30 s. Keepalives only probe a connection with nothing to send; tcp_user_timeout covers one
+// whose client has stopped receiving in the middle of a result.
 constexpr std::array per_session{
     Setting{transaction_marker, marker_outside},
     Setting{"default_transaction_isolation", "read committed"},
-    Setting{"tcp_keepalives_idle", "15"}, Setting{"tcp_keepalives_interval", "5"},
-    Setting{"tcp_keepalives_count", "3"}};
+    Setting{"tcp_keepalives_idle", "15"},
+    Setting{"tcp_keepalives_interval", "5"},
+    Setting{"tcp_keepalives_count", "3"},
+    Setting{"tcp_user_timeout", "30s"}};
 
 std::string set_statements(std::span<const Setting> settings) {
     std::string text;

@@ -34,7 +34,8 @@ struct Event {
         /// Job `job_id` cannot be decoded. `text` gives the reason, and `outcome` is applied next. If
         /// `job_id` is null, `count` rows have unreadable ids.
         undecodable,
-        error,    ///< a claim, renewal or settlement failed with `error`; the broker continues
+        /// A claim, renewal or settlement failed with `error`; the broker continues. See `is_repeat`.
+        error,
         idle,     ///< no job is due; waiting for the poll interval or a wake-up
         released, ///< job `job_id` went back to its queue unstarted, unsettled or interrupted
         /// Shutdown began and claiming has stopped. Jobs that are already claimed may still be
@@ -51,7 +52,7 @@ struct Event {
         /// A push with unique keys had the PushOutcome named in `text` for `count` jobs. In the
         /// application's transaction, this is reported before the commit.
         unique_push,
-        /// The broker has connected again after an outage, or has moved to another host of its
+        /// The broker can connect or write again after an outage, or has moved to another host of its
         /// connection URL. `text` says which.
         reconnected,
         /// `count` jobs were added to the queue that `subscription` names. In the application's
@@ -81,6 +82,11 @@ struct Event {
     std::optional<std::chrono::microseconds> claim_time = {}; ///< how long a `claimed` took
     std::string_view job_kind =
         {}; ///< the kind of job `job_id`; empty if it has none or is unknown
+    /// True if an `error` continues an outage, or has the same cause as one of the last minute. Its
+    /// log level is then LogLevel::debug. Every 5 minutes, one such error is a reminder instead:
+    /// this is false, and `count` is the number of repeats since the last one. An error about a job is
+    /// never a repeat.
+    bool is_repeat = false;
 };
 
 /// Returns the enumerator's name, such as "settled".
@@ -106,7 +112,7 @@ enum class LogFormat {
 
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
 /// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out`, `stuck`
-/// and `reconnected`, for each dropped job, and for `stopped` if deliveries were released.
+/// and `reconnected`, except for repeated errors. It also logs each dropped job, and `stopped` if deliveries were released.
 [[nodiscard]] ROWQ_API std::shared_ptr<Observer> log_observer(LogFormat format = LogFormat::text);
 
 } // namespace rowq

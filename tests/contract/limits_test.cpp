@@ -313,38 +313,6 @@ TEST_P(LimitedOnSqlite, running_jobs_keep_their_slots_when_another_limit_cannot_
     gate.open();
 }
 
-// The first claim releases the suspect, and the isolated claim needs its token.
-TEST_P(LimitedOnSqlite, a_poison_suspect_runs_with_the_only_token) {
-    for (const bool per_partition_key : {false, true}) {
-        admin().set_limit(
-            {.queue = "q", .per_partition_key = per_partition_key, .rate = Rate{1, 1h}});
-        add({.id = 1, .attempt = 2, .account = "a"});
-        session().run("UPDATE jobs SET locked_until = retry_after");
-        auto worker = broker();
-        worker.subscribe(keyed_jobs(), "q", [](const std::string&) {})
-            .max_attempts(3)
-            .dead_letter("failed");
-        worker.start();
-        ASSERT_TRUE(eventually([&] { return count() == 0; })) << per_partition_key;
-        admin().delete_limit("q", per_partition_key);
-    }
-}
-
-TEST_P(LimitedOnSqlite, a_poison_suspect_keeps_the_turn_of_its_key) {
-    add({.id = 1, .attempt = 2, .account = "a"});
-    session().run("UPDATE jobs SET locked_until = retry_after");
-    for (int id = 2; id <= 9; ++id) add({.id = id, .account = "b"});
-    admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 2}});
-    auto worker = broker();
-    worker.subscribe(keyed_jobs(), "q", [](const std::string&) {})
-        .fair()
-        .max_attempts(3)
-        .dead_letter("failed");
-    worker.start();
-    ASSERT_TRUE(eventually([&] { return count() == 7; }));
-    EXPECT_EQ(count("id = 1"), 0);
-}
-
 TEST_P(LimitedOnSqlite, only_jobs_that_start_use_tokens) {
     admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 4}});
     insert_range(session(), 1, 10);

@@ -44,10 +44,10 @@ TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
     EXPECT_EQ(recorder->count(Event::Kind::started), static_cast<std::size_t>(rows));
 }
 
-// A job that is suspected of causing a crash runs only when no other job is in flight. A blocked
-// ack must not delay a job that has few attempts left.
+// Only one suspect runs at a time, but one whose ack is blocked no longer runs.
 TEST_P(LockedRows, do_not_delay_a_job_with_few_attempts_left) {
-    add({.id = 1});
+    add({.id = 1, .attempt = 2});
+    session().run("UPDATE jobs SET locked_until = retry_after");
     Gate gate;
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); })

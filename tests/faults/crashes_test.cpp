@@ -122,43 +122,6 @@ TEST_P(CrashesThatSpendAnAttempt, poison_job_is_dead_lettered_and_others_finish)
     EXPECT_EQ(history().problems(30), "");
 }
 
-// All jobs in flight during a crash are redelivered together. With advisory locks, claims still
-// running on the server can take the freed jobs and spend extra attempts.
-TEST_P(CrashesThatSpendAnAttempt, poison_jobs_do_not_dead_letter_concurrent_jobs) {
-    insert_range(session(), 1, 100);
-    const int cap = advisory() ? 5 : 2;
-    const WorkerArguments arguments{
-        {"workers", "6"},
-        {"sleep_us", "5000"},
-        {"abort_on", "7,8,50"},
-        {"max_attempts", std::to_string(cap)},
-        {"dead_letter", "failed"},
-        {"lease_ms", "1000"},
-        {"drain", "1"}};
-    int crashes = 0;
-    while (!start(arguments)->ends_well()) ASSERT_LT(crashes++, 3 * cap);
-    const std::vector<std::string> to_blame{"7", "8", "50"};
-    EXPECT_EQ(session().column("SELECT id FROM jobs ORDER BY id"), to_blame);
-}
-
-TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_the_jobs_of_another_queue) {
-    add({.id = 1});
-    for (const int id : {2, 3}) add({.id = id, .queue = "healthy"});
-    const WorkerArguments arguments{
-        {"other_queue", "healthy"},
-        {"workers", "2"},
-        {"sleep_us", "600000"},
-        {"abort_on", "1"},
-        {"abort_after_us", "300000"},
-        {"max_attempts", "3"},
-        {"dead_letter", "failed"},
-        {"lease_ms", "1000"},
-        {"drain", "1"}};
-    int crashes = 0;
-    while (!start(arguments)->ends_well()) ASSERT_LT(crashes++, 3);
-    EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"1"});
-}
-
 // Every job of a batch spends an attempt when the process dies.
 TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_its_batch) {
     insert_range(session(), 1, 30);
@@ -186,6 +149,27 @@ TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_its_batch) {
 class CrashesWithLeases : public Crashes {};
 
 ROWQ_CASES(CrashesWithLeases, cases_of(ClaimStrategy::lease));
+
+// The jobs that were in flight during the first crash come back together, and are all suspects.
+TEST_P(CrashesWithLeases, poison_jobs_do_not_dead_letter_other_suspects) {
+    for (int id = 1; id <= 12; ++id)
+        add({.id = id, .queue = id % 2 == 0 ? "q" : "other", .attempt = 2});
+    session().run("UPDATE jobs SET locked_until = retry_after");
+    const WorkerArguments arguments{
+        {"other_queue", "other"},
+        {"workers", "4"},
+        {"sleep_us", "50000"},
+        {"abort_on", "3,8"},
+        {"abort_after_us", "300000"},
+        {"max_attempts", "3"},
+        {"dead_letter", "failed"},
+        {"lease_ms", "1000"},
+        {"drain", "1"}};
+    int crashes = 0;
+    while (!start(arguments)->ends_well()) ASSERT_LT(crashes++, 4);
+    const std::vector<std::string> to_blame{"3", "8"};
+    EXPECT_EQ(session().column("SELECT id FROM jobs ORDER BY id"), to_blame);
+}
 
 // A process that is suspended until its leases expire does not know that it has lost its jobs.
 TEST_P(CrashesWithLeases, suspended_worker_cannot_ack_after_takeover) {

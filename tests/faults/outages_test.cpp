@@ -1,6 +1,9 @@
 // Tests recovery when the server terminates sessions during handlers and claims.
 #include "support/workers.hpp"
 
+#include <rowq/log.hpp>
+
+#include <atomic>
 #include <map>
 
 namespace rowq::test { namespace {
@@ -39,6 +42,37 @@ TEST_P(OutagesWithLeases, acks_are_applied_after_reconnecting) {
     EXPECT_TRUE(worker->ends_well());
     EXPECT_EQ(history().problems(60), "");
     EXPECT_EQ(history().count("start"), 60U) << "a row ran twice";
+}
+
+// Counts the events that a log shows.
+class LogLines final : public Observer {
+public:
+    void on(const Event& event) noexcept override {
+        if (event.kind == Event::Kind::error) ++errors;
+        if (log_level_of(event) == LogLevel::error) ++logged_errors;
+        if (event.kind == Event::Kind::reconnected) ++recoveries;
+    }
+    std::atomic<int> errors = 0, logged_errors = 0, recoveries = 0;
+};
+
+TEST_P(OutagesWithLeases, are_logged_once_for_all_queues) {
+    const auto log = std::make_shared<LogLines>();
+    Broker broker(database().url(), options().observer(log));
+    for (int queue = 0; queue < 10; ++queue)
+        broker.subscribe(jobs(), std::to_string(queue), [](const std::string&) {});
+    broker.start();
+    const auto elsewhere = make_database(Server::postgres);
+    const auto allow_connections =
+        "ALTER DATABASE " + session().one("SELECT current_database()") + " ALLOW_CONNECTIONS ";
+    elsewhere->session().run(allow_connections + "false");
+    EXPECT_TRUE(eventually([&] { // a connection may have been on its way
+        terminate_sessions(session());
+        return log->errors >= 30;
+    }));
+    EXPECT_LE(log->logged_errors, 2) << "a lost connection, and the refusal of a new one";
+    EXPECT_GE(log->logged_errors, 1);
+    elsewhere->session().run(allow_connections + "true");
+    EXPECT_TRUE(eventually([&] { return log->recoveries == 1; }));
 }
 
 TEST_P(Outages, all_jobs_finish_despite_repeated_disconnects) {

@@ -9,6 +9,7 @@
 //     max_attempts= dead_letter=   attempt limit and dead-letter destination
 //     batch=0                      batch size; 0 uses a single-job handler
 //     sleep_us=0                   duration of each handler
+//     long_every=0 long_s=0        jobs whose ids are multiples of the first number take this much longer
 //     until=PATH                   handlers wait until PATH or PATH.<job id> exists
 //     heed_stop=1                  a stop request also ends that wait
 //     abort_on=ID,..               these jobs kill the process
@@ -115,6 +116,8 @@ class Handler {
 public:
     Handler(const Arguments& arguments, HistoryWriter& history)
         : sleep_(arguments.number("sleep_us", 0)),
+          long_every_(arguments.number("long_every", 0)),
+          long_(arguments.number("long_s", 0)),
           abort_after_(arguments.number("abort_after_us", 0)),
           until_(arguments.text("until")),
           abort_on_("," + arguments.text("abort_on") + ","),
@@ -131,6 +134,8 @@ public:
             std::raise(SIGKILL);
         }
         if (sleep_ > 0us) std::this_thread::sleep_for(sleep_);
+        if (long_every_ > 0 && std::get<std::int64_t>(delivery.id()) % long_every_ == 0)
+            std::this_thread::sleep_for(long_);
         if (mixed_ && std::get<std::int64_t>(delivery.id()) % 20 == 3)
             std::this_thread::sleep_for(300ms);
         while (!until_.empty() && access(until_.c_str(), F_OK) != 0 &&
@@ -159,6 +164,8 @@ private:
     }
 
     std::chrono::microseconds sleep_;
+    int long_every_;
+    std::chrono::seconds long_;
     std::chrono::microseconds abort_after_;
     std::string until_;
     std::string abort_on_; // job ids, each enclosed in commas

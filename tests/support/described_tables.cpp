@@ -223,9 +223,8 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "cursor retry_after",
         "cursor id",
         "lease cutoff",
-        "suspect threshold",
+        "skips suspects",
         "released lease",
-        "attempt refund",
         "status",
         "worker",
         "process id",
@@ -238,28 +237,11 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 
 std::string_view to_string(detail::sql::Output output) noexcept {
     static constexpr std::array<std::string_view, 22> names{
-        "id",
-        "attempt",
-        "token",
-        "incarnation",
-        "headers",
-        "payload",
-        "data",
-        "lock",
-        "key",
-        "seen",
-        "queue",
-        "kind",
-        "partition key",
-        "shard",
-        "awaited",
-        "priority",
-        "retry_after",
-        "version",
-        "crashed attempt",
-        "due time",
-        "created_at",
-        "json column"};
+        "id",         "attempt",     "token",         "incarnation",   "headers",
+        "payload",    "data",        "lock",          "key",           "seen",
+        "queue",      "kind",        "partition key", "shard",         "awaited",
+        "priority",   "retry_after", "version",       "lease expired", "due time",
+        "created_at", "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

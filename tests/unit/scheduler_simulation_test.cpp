@@ -16,8 +16,8 @@ using namespace std::chrono_literals;
 
 class SimulatedJob final : public ScheduledJob {
 public:
-    SimulatedJob(std::unique_ptr<Content> content, std::size_t row_index, bool expired)
-        : ScheduledJob(*content, expired), row(row_index), content_(std::move(content)) {}
+    SimulatedJob(std::unique_ptr<Content> content, std::size_t row_index, int max_attempts)
+        : ScheduledJob(*content, max_attempts), row(row_index), content_(std::move(content)) {}
     [[nodiscard]] bool lost() const noexcept override { return is_lost; }
 
     std::size_t row;
@@ -49,6 +49,7 @@ public:
             if (event_is_next) events_.extract(events_.begin()).mapped()();
         }
         require(scheduler_.idle(), "work is left in flight");
+        require(suspect_slot_.is_free(), "a job has kept the suspect slot");
         require(
             scheduler_.jobs().count(DeliveryPhase::done) == deliveries_,
             "a delivery has not ended");
@@ -90,14 +91,19 @@ private:
         else if (below(4) == 0)
             config.max_in_flight = config.workers + below(4);
         config.drains = below(2) == 0;
-        if (below(2) == 0) config.poison = {{static_cast<int>(1 + below(4))}, leases, 5s};
+        config.has_spare_attempts = max_attempts_ > 1;
+        config.suspect_slot = &suspect_slot_;
         return config;
+    }
+
+    [[nodiscard]] bool marks_crashes() const {
+        return config_.max_prefetch > 0 && !config_.single_fifo_group;
     }
 
     void push() {
         Row& row = rows_.emplace_back();
         if (below(6) == 0) row.attempt = 2;
-        row.lease_expired = row.attempt > 1 && below(2) == 0;
+        row.lease_expired = marks_crashes() && row.attempt > 1 && below(2) == 0;
         scheduler_.wake();
     }
 
@@ -132,10 +138,9 @@ private:
     // task: the jobs whose settlement a chained claim follows.
     void send_claim(const Scheduler::Claim& claim, const JobList& task) {
         require(claim.limit > 0, "an empty claim");
-        require(!claim.isolated || running_ == 0, "a suspect would not run alone");
         later([=, this] {
             const bool fails = below(12) == 0;
-            const auto result = fails ? Scheduler::ClaimResult{} : take_rows(claim.limit);
+            const auto result = fails ? Scheduler::ClaimResult{} : take_rows(claim);
             later([=, this] {
                 ++free_workers_;
                 if (claim.chained) scheduler_.task_finished(task, 1ms);
@@ -147,19 +152,21 @@ private:
         });
     }
 
-    Scheduler::ClaimResult take_rows(std::size_t limit) {
+    Scheduler::ClaimResult take_rows(const Scheduler::Claim& claim) {
         if (below(20) == 0) return {.rescan_at = now_ + 100ms}; // all jobs lie before the cursor
         Scheduler::ClaimResult result;
         for (std::size_t i = 0; i < rows_.size() && !result.full; ++i) {
             Row& row = rows_[i];
             if (row.claimed || row.deleted) continue;
-            row.claimed = true;
             auto content = std::make_unique<Content>();
             content->id = static_cast<std::int64_t>(i);
             content->attempt = row.attempt;
-            result.jobs.push_back(
-                std::make_shared<SimulatedJob>(std::move(content), i, row.lease_expired));
-            result.full = result.jobs.size() == limit;
+            content->lease_expired = row.lease_expired;
+            auto job = std::make_shared<SimulatedJob>(std::move(content), i, max_attempts_);
+            if (claim.skips_suspects && job->is_suspect()) continue;
+            row.claimed = true;
+            result.jobs.push_back(std::move(job));
+            result.full = result.jobs.size() == claim.limit;
             ++deliveries_;
         }
         return result;
@@ -170,6 +177,7 @@ private:
         for (const auto& job : task) {
             Row& row = rows_[simulated(job).row];
             require(!std::exchange(row.running, true), "a job runs twice at once");
+            if (job->is_suspect()) require(++running_suspects_ == 1, "two suspects run at once");
             check_order(simulated(job).row, task);
         }
         running_ += task.size();
@@ -231,9 +239,10 @@ private:
             Row& row = rows_[simulated(job).row];
             row.running = false;
             row.succeeded = succeeded;
-            row.lease_expired = job->lost();
+            row.lease_expired = marks_crashes() && job->lost();
             ++row.attempt;
             --running_;
+            if (job->is_suspect()) --running_suspects_;
             scheduler_.job_settling(*job, now_);
         }
     }
@@ -253,14 +262,18 @@ private:
     }
 
     std::minstd_rand random_;
+    const int max_attempts_ =
+        below(2) == 0 ? AttemptLimits::unlimited : static_cast<int>(1 + below(4));
+    SuspectSlot suspect_slot_;
     SchedulerConfig config_;
     const Time start_{1h};
     Time now_ = start_;
-    Scheduler scheduler_{config_, start_};
+    Scheduler scheduler_{config_};
     std::multimap<Time, std::function<void()>> events_;
     std::vector<Row> rows_;
     std::size_t free_workers_ = config_.workers;
     std::size_t running_ = 0;
+    std::size_t running_suspects_ = 0;
     std::size_t deliveries_ = 0;
     std::size_t steps_ = 0;
 };

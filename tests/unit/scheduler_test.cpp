@@ -1,4 +1,4 @@
-// Decisions of the scheduler about retries and poison jobs.
+// Decisions of the scheduler about retries and suspects.
 #include "engine/consume/scheduler.hpp"
 
 #include <gtest/gtest.h>
@@ -15,18 +15,13 @@ protected:
     struct Claimed {
         int attempt = 1;
         bool lease_expired = false;
-        std::int64_t id = 0; // 0: a new job
     };
 
     // Two workers, with a prefetch window that one fast job has opened.
-    void start(int max_attempts, bool has_crash_marker = true) {
+    void start(int max_attempts) {
+        max_attempts_ = max_attempts;
         scheduler.emplace(
-            SchedulerConfig{
-                .workers = 2,
-                .max_prefetch = 100,
-                .poison = {{max_attempts}, has_crash_marker, 2min},
-                .isolation = isolation},
-            now);
+            SchedulerConfig{.workers = 2, .max_prefetch = 100, .suspect_slot = &slot});
         claim({{}});
         const auto refill = scheduler->next(now);
         finish(std::get<Scheduler::Run>(refill).jobs);
@@ -40,9 +35,10 @@ protected:
         Scheduler::ClaimResult result{.full = true};
         for (const auto& job : jobs) {
             Content& row = rows_.emplace_back();
-            row.id = job.id != 0 ? job.id : static_cast<std::int64_t>(rows_.size());
+            row.id = static_cast<std::int64_t>(rows_.size());
             row.attempt = job.attempt;
-            result.jobs.push_back(std::make_shared<HeldJob>(row, job.lease_expired));
+            row.lease_expired = job.lease_expired;
+            result.jobs.push_back(std::make_shared<HeldJob>(row, max_attempts_));
         }
         scheduler->claim_succeeded(request, std::move(result), now);
     }
@@ -59,7 +55,7 @@ protected:
     }
 
     Scheduler::Time now{1h};
-    std::shared_ptr<SuspectIsolation> isolation = std::make_shared<SuspectIsolation>();
+    SuspectSlot slot;
     std::optional<Scheduler> scheduler;
 
 private:
@@ -68,6 +64,7 @@ private:
         [[nodiscard]] bool lost() const noexcept override { return false; }
     };
     std::deque<Content> rows_;
+    int max_attempts_ = 0;
 };
 
 TEST_F(SchedulerTest, settlements_share_commits_during_a_burst) {
@@ -98,18 +95,6 @@ TEST_F(SchedulerTest, runs_a_ready_job_before_it_prefetches_again) {
     EXPECT_TRUE(std::holds_alternative<Scheduler::Run>(scheduler->next(now)));
 }
 
-TEST_F(SchedulerTest, does_not_starve_a_suspect_that_other_jobs_overtake) {
-    start(3);
-    for (int i = 0; i < 4; ++i) {
-        claim({{2, true, 99}});
-        EXPECT_EQ(perform_releases(), 1U);
-        claim({{1}});
-        finish(run());
-    }
-    claim({{2, true, 99}});
-    EXPECT_EQ(perform_releases(), 0U);
-}
-
 TEST_F(SchedulerTest, never_lets_a_job_on_its_last_attempt_wait_for_a_worker) {
     start(2);
     claim({{1}, {2}, {1}, {2}, {1}});
@@ -118,184 +103,50 @@ TEST_F(SchedulerTest, never_lets_a_job_on_its_last_attempt_wait_for_a_worker) {
     EXPECT_LE(scheduler->next_action_time(now), now);
 }
 
-TEST_F(SchedulerTest, runs_a_job_with_an_expired_lease_alone) {
-    start(3);
-    now += 10h;
-    claim({{1}, {2, true}, {1}});
-    EXPECT_EQ(perform_releases(), 2U);
-    for (const Claimed next : {Claimed{2, true}, Claimed{1}}) {
-        const auto task = run();
-        EXPECT_EQ(scheduler->next_action_time(now), now + (next.lease_expired ? 10s : 120s));
-        finish(task);
-        EXPECT_EQ(claim({next}).limit, 1U);
-    }
-    EXPECT_FALSE(scheduler->isolating(now));
-}
-
-TEST_F(SchedulerTest, runs_suspects_one_at_a_time_beside_a_long_job) {
-    start(3);
-    claim({{1}, {2, true}});
-    perform_releases();
-    run();
-    now += 10s;
-    EXPECT_TRUE(claim({{2, true}}).isolated);
-    EXPECT_EQ(perform_releases(), 0U);
-}
-
-TEST_F(SchedulerTest, a_suspect_waits_for_the_jobs_of_other_queues_and_then_holds_them_up) {
-    start(3);
-    SuspectIsolation::Member other(isolation, 2min);
-    other.set_busy_until(Scheduler::Time::max());
-    claim({{2, true}});
-    perform_releases();
-    EXPECT_GT(scheduler->next_action_time(now), now);
-    other.set_busy_until({});
-    claim({{2, true}});
-    const auto suspect = run();
-    now += 1min;
-    EXPECT_FALSE(other.begin_claim(now));
-    other.request(now);
-    EXPECT_FALSE(other.begin_claim(now));
-    finish(suspect);
+TEST_F(SchedulerTest, pauses_prefetching_after_a_last_attempt) {
+    start(2);
+    claim({{2}});
+    finish(run());
+    EXPECT_EQ(claim({{1}}).limit, 2U);
+    finish(run());
+    now += 1s;
     claim({{1}});
-    EXPECT_EQ(perform_releases(), 1U) << "the other queue's suspect runs before ordinary jobs";
-    EXPECT_EQ(other.begin_claim(now), SuspectIsolation::ClaimMode::isolated);
-    other.end_turn();
-    other.withdraw();
-    EXPECT_LE(scheduler->next_action_time(now), now);
+    finish(run());
+    EXPECT_GT(claim({{1}}).limit, 2U);
 }
 
-TEST_F(SchedulerTest, a_running_job_delays_the_suspect_of_another_queue) {
-    start(3);
-    claim({{1}});
-    const auto task = run();
-    SuspectIsolation::Member other(isolation, 2min);
-    other.request(now);
-    EXPECT_FALSE(other.begin_claim(now));
-    finish(task);
-    EXPECT_TRUE(other.begin_claim(now));
-}
-
-TEST_F(SchedulerTest, claims_again_if_another_queue_does_not_use_its_turn) {
-    start(3);
-    SuspectIsolation::Member other(isolation, 2min);
-    other.request(now);
-    EXPECT_GT(scheduler->next_action_time(now), now);
-    now += 15s;
-    claim({{1}});
-    EXPECT_EQ(perform_releases(), 0U);
-}
-
-TEST_F(SchedulerTest, a_late_turn_waits_for_the_jobs_that_have_started_meanwhile) {
-    start(3);
-    SuspectIsolation::Member other(isolation, 2min);
-    claim({{2, true}});
-    perform_releases();
-    now += 1min;
-    other.set_busy_until(Scheduler::Time::max());
-    EXPECT_FALSE(claim({{2, true}}).isolated);
+TEST_F(SchedulerTest, keeps_the_first_suspect_of_a_claim_and_all_ordinary_jobs) {
+    start(5);
+    claim({{4, true}, {4, true}, {3, true}, {1}});
     EXPECT_EQ(perform_releases(), 1U);
-    EXPECT_GT(scheduler->next_action_time(now), now);
+    EXPECT_TRUE(run().front()->is_suspect());
+    for (int i = 0; i < 2; ++i) finish(run());
+    EXPECT_TRUE(claim({{1}}).skips_suspects);
 }
 
-TEST_F(SchedulerTest, isolates_a_suspect_again_after_a_long_pause) {
-    start(3);
-    for (int pauses = 0; pauses < 5; ++pauses, now += 5min) {
-        scheduler->set_restrictions({.open = false});
-        scheduler->set_restrictions({});
-        claim({{2, true, 99}});
-        EXPECT_EQ(perform_releases(), 1U);
-        EXPECT_TRUE(scheduler->isolating(now));
-    }
-}
-
-TEST_F(SchedulerTest, gives_up_isolation_only_if_a_suspect_remains_at_the_deadline) {
-    start(3);
-    for (const bool remains : {false, true}) {
-        claim({{2, true}});
-        EXPECT_EQ(perform_releases(), 1U);
-        claim({{2, true}});
-        const auto task = run();
-        now += 2min;
-        finish(task);
-        claim({{2, remains}});
+TEST_F(SchedulerTest, claims_waiting_suspects_one_by_one) {
+    start(5);
+    claim({{4, true}, {4, true}});
+    perform_releases();
+    finish(run());
+    for (const Claimed next : {Claimed{4, true}, Claimed{1}}) {
+        EXPECT_EQ(claim({next}).limit, 1U);
         finish(run());
     }
-    claim({{2, true}});
-    EXPECT_EQ(perform_releases(), 0U);
+    EXPECT_GT(claim({}).limit, 1U);
 }
 
-TEST_F(SchedulerTest, isolates_a_last_attempt_after_giving_up_on_other_suspects) {
-    start(3);
-    claim({{2, true}});
-    perform_releases();
-    now += 2min;
-    claim({{2, true}});
-    finish(run());
-    claim({{3, true}});
-    ASSERT_EQ(perform_releases(), 1U);
-    EXPECT_TRUE(claim({{3, true}}).isolated);
-}
-
-TEST_F(SchedulerTest, runs_a_last_attempt_although_every_claim_comes_too_late) {
-    start(3);
-    int claims = 0;
-    do {
-        ASSERT_LT(claims++, 5);
-        now += 1h;
-        claim({{3, true, 99}});
-    } while (perform_releases() > 0);
-}
-
-TEST_F(SchedulerTest, starts_only_ordinary_jobs_beside_a_long_last_attempt) {
-    using enum SuspectIsolation::ClaimMode;
-    start(3);
-    SuspectIsolation::Member other(isolation, 2min);
-    claim({{3, true}});
-    perform_releases();
-    claim({{3, true}});
-    const auto task = run();
-    EXPECT_FALSE(other.begin_claim(now));
-    now += 30min;
-    EXPECT_EQ(other.begin_claim(now), guarded);
-    other.request(now);
-    now += 20min;
-    EXPECT_FALSE(other.begin_claim(now));
-    finish(task);
-    EXPECT_EQ(other.begin_claim(now), isolated);
-}
-
-TEST_F(SchedulerTest, keeps_isolating_while_a_limit_holds_claims_back) {
-    start(3);
-    claim({{2, true}});
-    perform_releases();
-    const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
-    scheduler->claim_succeeded(request, {.blocked = true, .rescan_at = now + 1s}, now);
-    now += 1s;
-    EXPECT_TRUE(claim({{2, true}}).isolated);
-    EXPECT_EQ(perform_releases(), 0U);
-}
-
-TEST_F(SchedulerTest, runs_a_released_suspect_however_late_the_next_claim_is) {
-    start(3);
-    claim({{2, true}});
-    perform_releases();
-    now += 1h;
-    claim({{2, true}});
-    ASSERT_EQ(perform_releases(), 0U);
-    finish(run());
-    claim({{2, true}});
-    EXPECT_EQ(perform_releases(), 1U) << "the next suspect is isolated again";
-}
-
-TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_after_startup) {
-    start(5, false);
-    claim({{3}, {4}});
+TEST_F(SchedulerTest, frees_the_slot_of_a_suspect_that_is_released_or_being_settled) {
+    start(5);
+    claim({{4, true}});
+    scheduler->set_restrictions({.version = 1});
     EXPECT_EQ(perform_releases(), 1U);
-    finish(run());
-    now += 2min;
-    claim({{4}, {4}});
-    EXPECT_EQ(perform_releases(), 0U);
+    EXPECT_TRUE(slot.is_free());
+    claim({{4, true}});
+    const auto task = run();
+    EXPECT_FALSE(slot.is_free());
+    scheduler->job_settling(*task.front(), now);
+    EXPECT_TRUE(slot.is_free());
 }
 
 TEST_F(SchedulerTest, new_restrictions_release_waiting_jobs_only_if_their_version_differs) {

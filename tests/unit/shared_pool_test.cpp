@@ -21,9 +21,9 @@ protected:
             .max_prefetch = 100,
             .pool_size = size,
             .max_tasks = size};
-        pool_->add(low.emplace(config, now), low_share, [](auto) {});
+        pool_->add(low.emplace(config), low_share, [](auto) {});
         config.single_fifo_group = fifo;
-        pool_->add(high.emplace(config, now), high_share, [](auto) {});
+        pool_->add(high.emplace(config), high_share, [](auto) {});
         pool_->start();
     }
     void start_by_priority(std::size_t size, bool fifo = false) {
@@ -46,7 +46,7 @@ protected:
         for (std::size_t i = 0; i < jobs; ++i) {
             Content& row = rows_.emplace_back();
             row.id = static_cast<std::int64_t>(rows_.size());
-            result.jobs.push_back(std::make_shared<PooledJob>(row, false));
+            result.jobs.push_back(std::make_shared<PooledJob>(row));
         }
         scheduler.claim_succeeded(request, std::move(result), now);
     }

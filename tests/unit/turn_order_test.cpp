@@ -98,14 +98,6 @@ TEST(KeyTurns, name_each_key_once_per_claim) {
     for (const auto& share : shares) EXPECT_EQ(share.limit, 2U);
 }
 
-TEST(KeyTurns, can_be_repeated) {
-    TurnOrder order({});
-    add_letters(order, "abc");
-    EXPECT_EQ(letters_served(order, 1, 2), "ab");
-    order.put_first(std::string("a"));
-    EXPECT_EQ(letters_served(order, 4), "acba");
-}
-
 TEST(KeyTurns, ask_for_two_keys_per_claim) {
     TurnOrder order({});
     add_letters(order, "abcd");

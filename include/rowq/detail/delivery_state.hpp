@@ -23,7 +23,6 @@ struct Content {
     Id id;
     int attempt = 0;
     bool lease_expired = false;           // the claim took over an expired lease
-    bool attempt_uncounted = false;       // the claim counted no attempt, so the job must not run
     bool not_fetched = false;             // the custom fetch query returned no row
     std::uint8_t shard = 0;               // the value of the shard column, if there is one
     std::optional<Timestamp> due_at = {}; // due_at, or else created_at

@@ -44,8 +44,7 @@ Planner::Config planner_config(const claim::Queue& queue, const Admission::Optio
 
 ClaimRequest request_for(
     const claim::Queue& queue, const ClaimPlan& plan, const Admission::Request& asked) {
-    ClaimRequest request{
-        plan.size, asked.stop, asked.suspect_threshold, {.excluded_jobs = asked.exclusions}};
+    ClaimRequest request{plan.size, asked.stop, asked.filter};
     std::vector<Id> names;
     for (const auto& name : plan.excluded) {
         if (is_text_id(name)) names.emplace_back(name); // others would make the statement fail
@@ -205,7 +204,7 @@ Admission::Result Admission::claim(const Request& request) {
     auto result = admit(lock, plan, request, std::move(claimed));
     if (plan.retry_at == Time::max()) return result;
     const bool found_jobs = !result.rows.empty() || !result.rejected.empty();
-    if (found_jobs || has_due_jobs(lock, {.excluded_jobs = request.exclusions}))
+    if (found_jobs || has_due_jobs(lock, request.filter))
         planner_.wait_for_limit(plan, result, Time::clock::now());
     return result;
 }

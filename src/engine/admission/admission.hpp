@@ -44,8 +44,7 @@ public:
     struct Request {
         std::size_t limit = 1;
         std::stop_token stop = {};
-        int suspect_threshold = 0; // see ClaimRequest
-        Exclusions exclusions = {};
+        claim::Filter filter = {}; // admission narrows it further
         std::chrono::microseconds max_wait =
             {}; // Restrictions::max_wait, if the jobs may have to wait
     };

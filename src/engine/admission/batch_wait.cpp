@@ -7,7 +7,7 @@ namespace rowq::detail::admission {
 
 Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
     if (!enabled()) return admission.claim(request);
-    if (const Time start = poll_start_time({.excluded_jobs = request.exclusions}, request.limit);
+    if (const Time start = poll_start_time(request.filter, request.limit);
         start > Time::clock::now()) {
         Admission::Result postponed;
         if (start != Time::max()) postponed.rescan_at = start;

@@ -145,12 +145,10 @@ void Planner::fit_turns(ClaimPlan& plan, Shares& shares) {
 }
 
 void Planner::end_turns(ClaimPlan& plan, const Shares& shares, claim::ClaimResult& claimed) {
-    const Value* suspect = nullptr;
     const auto* job = claimed.rows.begin();
     for (const auto& share : shares) {
         for (const auto* const end = job + share.claimed; job != end; ++job) {
             if (plan.limits) plan.named_keys[&(*job)->content] = as_text(share.key);
-            if (suspect == nullptr && (*job)->content.attempt_uncounted) suspect = &share.key;
         }
         if (share.claimed > 0) turns_.served(share.key);
         const auto id = key_account(plan, share.key);
@@ -161,8 +159,6 @@ void Planner::end_turns(ClaimPlan& plan, const Shares& shares, claim::ClaimResul
             throttle_key(plan, share.key, *id);
         }
     }
-    // A poison suspect is released, and the isolated claim that follows must find it again.
-    if (suspect != nullptr) turns_.put_first(*suspect);
     if (claimed.blocked) wake(); // a key whose jobs were locked has left, and must be found again
     interleave(shares, plan.size, claimed);
 }

@@ -79,7 +79,7 @@ claim::ClaimResult ShardClaims::claim(claim::ClaimRequest request, const Claim& 
     const std::lock_guard lock(mutex_);
     claim::ClaimResult all;
     std::set<Shard> exhausted;
-    bool searched_all = false, has_suspect = false;
+    bool searched_all = false;
     while (all.rows.empty() && !searched_all && !request.stop.stop_requested()) {
         searched_all = search(request.filter, exhausted);
         while (!rotation_.empty() && request.limit > 0 && !request.stop.stop_requested()) try {
@@ -88,12 +88,7 @@ claim::ClaimResult ShardClaims::claim(claim::ClaimRequest request, const Claim& 
                 auto claimed = claim_in_shard(request);
                 request.limit -= claimed.rows.size();
                 all.blocked |= claimed.blocked;
-                for (auto& job : claimed.rows) {
-                    has_suspect |= job->content.attempt_uncounted;
-                    all.rows.push_back(std::move(job));
-                }
-                // A poison suspect is released, and the isolated claim must find it in this shard.
-                if (has_suspect) break;
+                for (auto& job : claimed.rows) all.rows.push_back(std::move(job));
                 rotation_.finish_turn(claimed.full && !claimed.rows.empty());
             } catch (const Error& error) {
                 if (!concerns_whole_table(error, rotation_.next())) {

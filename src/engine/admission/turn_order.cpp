@@ -76,11 +76,4 @@ void TurnOrder::remove(const Value& key) {
     entries_.erase(found);
 }
 
-void TurnOrder::put_first(const Value& key) {
-    remove(key);
-    if (std::exchange(in_turn_, false) && credit_ == 0)
-        order_.splice(order_.end(), order_, order_.begin());
-    insert(order_.begin(), key);
-}
-
 } // namespace rowq::detail::admission

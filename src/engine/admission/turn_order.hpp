@@ -51,8 +51,6 @@ public:
     void served(const Value& key);
     // Removes a key, if it is present, because it has no more jobs to give for now.
     void remove(const Value& key);
-    // Gives the next turn to this key.
-    void put_first(const Value& key);
     // Lets a key take turns again, unless it is present.
     void put_last(const Value& key) {
         if (!contains(key)) insert(order_.end(), key);

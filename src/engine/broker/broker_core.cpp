@@ -1,6 +1,7 @@
 // Starts and stops the subscriptions of a broker.
 #include "engine/broker/broker_core.hpp"
 
+#include "engine/broker/repeated_errors.hpp"
 #include "engine/broker/signal_guard.hpp"
 #include "engine/claim/cancellation.hpp"
 #include "engine/claim/open_queue.hpp"
@@ -86,8 +87,8 @@ BrokerConfig checked(BrokerConfig options) {
         throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
     if (std::ranges::count(options.middleware, nullptr) > 0)
         throw Error(ErrorCode::invalid_config, "middleware cannot be null");
-    options.observer =
-        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer();
+    options.observer = std::make_shared<broker::RepeatedErrors>(
+        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer());
     if (!options.clock) options.clock = std::make_shared<const Clock>();
     return options;
 }

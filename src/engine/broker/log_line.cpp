@@ -109,8 +109,11 @@ std::string describe_event(const Event& event) {
         return job + " has expired, because it did not start by its deadline";
     case Event::Kind::error:
         return fmt::format(
-            "error: {}",
-            event.error != nullptr ? std::string_view(event.error->what()) : event.text);
+            "error: {}{}",
+            event.error != nullptr ? std::string_view(event.error->what()) : event.text,
+            event.count > 0
+                ? fmt::format(" (and {} such errors since the last report)", event.count)
+                : "");
     case Event::Kind::stopped:
         return event.count == 0
                    ? describe_routine_event(event)
@@ -207,7 +210,7 @@ bool write_unless_full(std::string_view text, std::chrono::milliseconds patience
 
 LogLevel log_level_of(const Event& event) noexcept {
     switch (event.kind) {
-    case Event::Kind::error:
+    case Event::Kind::error: return event.is_repeat ? LogLevel::debug : LogLevel::error;
     case Event::Kind::stuck: return LogLevel::error;
     case Event::Kind::warning:
     case Event::Kind::lost:

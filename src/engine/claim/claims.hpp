@@ -75,7 +75,6 @@ public:
 struct ClaimRequest {
     std::size_t limit = 1;
     std::stop_token stop = {};
-    int suspect_threshold = 0; // leases only; see PoisonPolicy::suspect_threshold(). 0: none
     Filter filter = {};
 };
 

@@ -51,6 +51,7 @@ struct Filter {
     KeyFilter key = {}; // needs Queue::key_plans
     Shard shard = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
+    bool skips_suspects = false;               // see consume::SuspectSlot
     std::string excluded_keys = {};            // needs TableSpec::excludes_keys()
     std::vector<Id> excluded_fifo_groups = {}; // needs TableSpec::all_fifo_groups()
     std::string chosen_ids = {}; // the only candidates, if TableSpec::has_custom_claim()
@@ -156,6 +157,7 @@ struct Queue {
         if (filter.key) inputs.key = *filter.key;
         inputs.shard = filter.shard;
         inputs.excluded = filter.excluded_jobs;
+        inputs.skips_suspects = filter.skips_suspects;
         inputs.partition_keys = filter.excluded_keys;
         if (!filter.excluded_fifo_groups.empty())
             inputs.held_fifo_groups = dialect.list_of(filter.excluded_fifo_groups);

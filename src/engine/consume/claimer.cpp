@@ -4,8 +4,6 @@
 #include "engine/consume/run_records.hpp"
 #include "foundation/base/value_conversions.hpp"
 
-#include <fmt/format.h>
-
 namespace rowq::detail::consume {
 
 using namespace std::chrono_literals;
@@ -42,20 +40,18 @@ bool Claimer::prepare(Scheduler::Claim& claim, const JobIndex& in_flight, Time n
 
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     if (const auto& check = config_.options->readiness_check) check();
-    const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     const Time sent = Time::clock::now();
     const admission::Admission::Request request{
-        claim.limit, shutdown_, threshold, std::move(claim.exclusions), claim.max_wait};
+        claim.limit,
+        shutdown_,
+        {.excluded_jobs = std::move(claim.exclusions), .skips_suspects = claim.skips_suspects},
+        claim.max_wait};
     auto claimed = settlement != nullptr
                        ? admission_.settle_and_claim(std::move(*settlement), request)
                        : batch_wait_.claim(admission_, request);
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     claim_errors_.claim_succeeded();
     auto result = make_jobs(*claimed);
-    if (claim.isolated && !result.jobs.empty() && result.jobs.front()->lease_expired())
-        reporter_.warn(fmt::format(
-            "job {} may have crashed its last worker, so this process starts no other job beside it",
-            rowq::to_string(result.jobs.front()->id())));
     if (!result.jobs.empty() && !shutdown_.stop_requested())
         reporter_.report(
             {.kind = Event::Kind::claimed,
@@ -66,12 +62,19 @@ Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settle
     return claim_errors_.claim_failed(reporter_.to_error(std::current_exception(), "claim"));
 }
 
+std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) const {
+    const int max_attempts = queue_.table.claims_count_attempts()
+                                 ? queue_.table.attempt_limits().of(held->content.kind)
+                                 : AttemptLimits::unlimited;
+    return std::make_shared<Job>(std::move(held), config_.table, max_attempts, completer_handle_);
+}
+
 Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed) {
     Scheduler::ClaimResult result{
         .full = claimed.full, .blocked = claimed.blocked, .rescan_at = claimed.rescan_at};
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
-        auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        auto job = make_job(std::move(held));
         if (config_.attach) job->attach(config_.attach(job->content, false));
         job->record = config_.recorder->begin(config_.table, job->content);
         result.jobs.push_back(std::move(job));
@@ -86,7 +89,7 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed)
             static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
     }
     for (auto& held : claimed.rejected) {
-        const auto job = std::make_shared<Job>(std::move(held), config_.table, completer_handle_);
+        const auto job = make_job(std::move(held));
         if (claimed.evaded_filter) delivery_history_.delay(*job, 1s);
         result.rejected.push_back(job);
     }

@@ -36,6 +36,7 @@ public:
     [[nodiscard]] Reply send(Scheduler::Claim& claim, claim::FinishedJob* settlement);
 
 private:
+    [[nodiscard]] std::shared_ptr<Job> make_job(std::unique_ptr<claim::ClaimedJob> held) const;
     [[nodiscard]] Scheduler::ClaimResult make_jobs(admission::Admission::Result& claimed);
 
     const SubscriptionConfig& config_;

@@ -34,14 +34,12 @@ Consumer::Consumer(
       admission_(
           queue_, *claims_, context_.runtime, context_.holder_locks,
           {config.options->poll_interval, claim_callbacks().error}),
-      delivery_history_(queue_, !queue_.table.attempt_limits().empty(), reporter_),
+      delivery_history_(queue_, queue_.table.attempt_limits().any(), reporter_),
       policy_(queue_, config, delivery_history_, supervisor_, reporter_, shutdown_.get_token()),
       completer_(
           queue_, config, *claims_, policy_, delivery_history_, reporter_, context_.threads, *this),
       pool_(std::move(pool)),
-      scheduler_(
-          scheduler_config(config, queue_, *claims_, admission_.restrictions({})),
-          Time::clock::now()),
+      scheduler_(scheduler_config(config, queue_, *claims_, admission_.restrictions({}))),
       workers_(
           {.max_workers = worker_count(*config.options), .polls_itself = polls_itself()},
           context_.threads, context_.idle_workers, [this] { work(); }) {
@@ -197,7 +195,7 @@ bool Consumer::has_ended() const {
 }
 
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
-    if (claimer_.prepare(claim, scheduler_.jobs(), now)) admission_.wake();
+    if (claimer_.prepare(claim, scheduler_.jobs(), now) || claim.seeks_suspect) admission_.wake();
 }
 
 void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply) {
@@ -270,12 +268,13 @@ void Consumer::unlock_and_release(Lock& lock) noexcept {
 }
 
 // An attachment may have a result. After a last attempt, a crash before the commit would kill a finished job.
-bool Consumer::outcome_may_wait(const Job& job, Completer::Caller caller, Time now) const {
+// After a suspect, the next one may cause that crash at once.
+bool Consumer::outcome_may_wait(const Job& job, Completer::Caller caller) const {
     const bool is_awaited = caller == Completer::Caller::waits || config_.options->sync_settle ||
-                            job.attachment() != nullptr || queue_.table.fifo();
+                            job.attachment() != nullptr || queue_.table.fifo() || job.is_suspect();
     return !is_awaited && queue_.table.strategy() == ClaimStrategy::lease &&
            job.decision().outcome == ack() &&
-           scheduler_.expects_outcome_within(claim::max_outcome_wait, now) &&
+           scheduler_.expects_outcome_within(claim::max_outcome_wait) &&
            !config_.policies.of(job.content).is_last(job.counted_attempt());
 }
 
@@ -285,10 +284,11 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
     scheduler_.job_settling(job, now);
     Advice advice;
     if (inbox_ != nullptr && pool_ && job.ran()) scheduler_.record_run(job.run_time());
-    advice.may_wait = outcome_may_wait(job, caller, now);
-    advice.flush_now = !advice.may_wait && caller != Completer::Caller::continues &&
-                       (config_.options->sync_settle || !scheduler_.expects_settlements());
-    if (caller != Completer::Caller::worker || scheduler_.isolating(now))
+    advice.may_wait = outcome_may_wait(job, caller);
+    advice.flush_now =
+        !advice.may_wait && caller != Completer::Caller::continues &&
+        (config_.options->sync_settle || job.is_suspect() || !scheduler_.expects_settlements());
+    if (caller != Completer::Caller::worker)
         dispatch(now);
     else if (job.decision().outcome && !config_.options->readiness_check) // it may stop the claim
         advice.chained_claim = scheduler_.chain_claim(now);
@@ -454,7 +454,7 @@ std::optional<Consumer::PollRequest> Consumer::poll_request() const {
     if (scheduler_.stopping() || admission_.paused()) return std::nullopt;
     if (const auto routine = scheduler_.pacer().awaited_poll())
         return PollRequest{*routine, scheduler_.pacer().epoch(), true};
-    const Time due = scheduler_.next_claim_time(Time::clock::now());
+    const Time due = scheduler_.next_claim_time();
     if (due == Time::max() || !workers_.lacks_free_worker(scheduler_.busy_workers()))
         return std::nullopt;
     return PollRequest{due, scheduler_.pacer().epoch()};

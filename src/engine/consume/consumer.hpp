@@ -147,7 +147,7 @@ private:
     [[nodiscard]] std::size_t free_shared_workers() const noexcept {
         return pool_ ? pool_->free_workers() : SIZE_MAX;
     }
-    [[nodiscard]] bool outcome_may_wait(const Job& job, Completer::Caller caller, Time now) const;
+    [[nodiscard]] bool outcome_may_wait(const Job& job, Completer::Caller caller) const;
     void wake_threads(Time now) noexcept;     // needs the lock
     void dispatch(Time now) noexcept;         // needs the lock
     void signal_receivers(Time now) noexcept; // needs the lock

@@ -57,10 +57,10 @@ lifecycle::Event Decision::event() const noexcept {
 }
 
 Job::Job(
-    std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table,
+    std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table, int max_attempts,
     std::weak_ptr<Completer> completer)
     : DeliveryState(std::move(held->content)),
-      ScheduledJob(content, content.lease_expired, held->place > 0),
+      ScheduledJob(content, max_attempts, held->place > 0),
       completer_(std::move(completer)),
       table_(table.name()),
       signal_(held->signal),

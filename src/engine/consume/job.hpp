@@ -94,7 +94,7 @@ public:
     using Time = std::chrono::steady_clock::time_point;
     using Duration = std::chrono::microseconds;
 
-    Job(std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table,
+    Job(std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table, int max_attempts,
         std::weak_ptr<Completer> completer);
 
     // Transfers the claim, and with it the right to settle, to the first caller. Later callers get

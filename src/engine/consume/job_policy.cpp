@@ -106,7 +106,6 @@ void JobPolicies::add(const KindOptions& kind, const JobPolicy& policy) {
         throw Error(ErrorCode::invalid_config, "two handlers take all other kinds: remove one");
     if (kind.is_fallback) fallback_ = policy;
     if (policy.expires) has_deadlines_ = true;
-    if (policy.max_attempts) attempt_limits_.insert(*policy.max_attempts);
     if (policy.timeout)
         shortest_timeout_ = std::min(*policy.timeout, shortest_timeout_.value_or(*policy.timeout));
 }
@@ -123,6 +122,18 @@ std::vector<std::string> JobPolicies::claimed_kinds() const {
     for (const auto& [name, policy] : by_kind_) names.push_back(name);
     std::ranges::sort(names);
     return names;
+}
+
+// Names only the kinds that differ from the fallback, because the claim's SQL lists them.
+AttemptLimits JobPolicies::attempt_limits() const {
+    const int common = fallback_.max_attempts.value_or(AttemptLimits::unlimited);
+    AttemptLimits limits{.common = common};
+    for (const auto& [kind, policy] : by_kind_) {
+        const int limit = policy.max_attempts.value_or(AttemptLimits::unlimited);
+        if (limit != common) limits.by_kind.emplace(kind, limit);
+    }
+    if (!has_fallback_ && limits.by_kind.size() == by_kind_.size()) limits.common.reset();
+    return limits;
 }
 
 std::optional<Outcome> decode_error_outcome(

@@ -10,7 +10,6 @@
 
 #include <chrono>
 #include <optional>
-#include <set>
 #include <unordered_map>
 
 namespace rowq::detail::consume {
@@ -65,7 +64,7 @@ public:
     }
     // The kinds to claim, in order. Empty: all.
     [[nodiscard]] std::vector<std::string> claimed_kinds() const;
-    [[nodiscard]] const std::set<int>& attempt_limits() const noexcept { return attempt_limits_; }
+    [[nodiscard]] AttemptLimits attempt_limits() const;
     [[nodiscard]] std::optional<std::chrono::milliseconds> shortest_timeout() const noexcept {
         return shortest_timeout_;
     }
@@ -78,7 +77,6 @@ private:
     JobPolicy fallback_;
     bool has_fallback_ = false;
     bool has_deadlines_ = false;
-    std::set<int> attempt_limits_;
     std::optional<std::chrono::milliseconds> shortest_timeout_;
 };
 

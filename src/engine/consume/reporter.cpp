@@ -21,6 +21,13 @@ void Reporter::report(Event event, const Job* job) const {
     }
     if (event.kind == Event::Kind::started || event.kind == Event::Kind::settled) count(event);
     observer_.on(event);
+    if (event.kind == Event::Kind::started && job != nullptr && job->is_suspect())
+        warn(
+            fmt::format(
+                "job {} has lost its last worker and has few attempts left, so this process starts "
+                "no other such job beside it",
+                rowq::to_string(job->id())),
+            job);
 }
 
 void Reporter::count(const Event& event) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "foundation/base/small_vector.hpp"
+#include "model/table/attempt_limits.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 
@@ -23,9 +24,14 @@ enum class DeliveryPhase : std::uint8_t {
 
 class ScheduledJob {
 public:
-    // `row` must outlive this object.
-    ScheduledJob(const Content& row, bool lease_expired, bool follows = false) noexcept
-        : row_(row), lease_expired_(lease_expired), follows_(follows) {}
+    // `row` must outlive this object. `max_attempts` is the job's own limit, if a crash would use an attempt.
+    explicit ScheduledJob(
+        const Content& row, int max_attempts = AttemptLimits::unlimited,
+        bool follows = false) noexcept
+        : row_(row),
+          spare_attempts_(
+              max_attempts == AttemptLimits::unlimited ? max_attempts : max_attempts - row.attempt),
+          follows_(follows) {}
     virtual ~ScheduledJob() = default;
     ScheduledJob(const ScheduledJob&) = delete;
     ScheduledJob& operator=(const ScheduledJob&) = delete;
@@ -33,7 +39,13 @@ public:
     [[nodiscard]] const Id& id() const noexcept { return row_.id; }
     [[nodiscard]] int attempt() const noexcept { return row_.attempt; }
     // Whether the claim took over an expired lease, which is evidence of a crash.
-    [[nodiscard]] bool lease_expired() const noexcept { return lease_expired_; }
+    [[nodiscard]] bool lease_expired() const noexcept { return row_.lease_expired; }
+    // Whether a crash would make the job dead.
+    [[nodiscard]] bool is_last_attempt() const noexcept { return spare_attempts_ == 0; }
+    // See SuspectSlot. A job beyond its limit is none, because it dies without running.
+    [[nodiscard]] bool is_suspect() const noexcept {
+        return lease_expired() && spare_attempts_ >= 0 && spare_attempts_ < suspect_attempts;
+    }
     // Whether it may run only after the previous job of its claim, in the same batch.
     [[nodiscard]] bool follows() const noexcept { return follows_; }
     // Whether the job's lease or lock is known to be gone.
@@ -46,7 +58,7 @@ private:
     friend class JobIndex;
 
     const Content& row_;
-    bool lease_expired_;
+    int spare_attempts_; // after this one
     bool follows_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order

@@ -13,25 +13,27 @@ constexpr std::size_t max_settling = 2'000;
 // A prefetched job that has waited this long for a worker is released for other processes.
 constexpr std::chrono::seconds max_prefetch_wait{1};
 
-// How long poison-job isolation holds up other work for a pending settlement or release. It needs a
-// limit because another session's lock can block those indefinitely.
-constexpr std::chrono::seconds max_settlement_wait{1};
+// How long a pending release holds up other work. It needs a limit because another session's lock can
+// block a release indefinitely.
+constexpr std::chrono::seconds max_release_wait{1};
+
+// Nothing is prefetched for this long after a claim has found a last attempt, because more may follow.
+constexpr std::chrono::seconds prefetch_pause{1};
+
+// Nothing announces that another scheduler has left the SuspectSlot, so claims look again this often.
+constexpr std::chrono::seconds suspect_poll_interval{1};
 
 // How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
 constexpr std::chrono::seconds max_slot_reservation{3};
-
-// How often a suspect may miss its turn before it runs beside other jobs.
-constexpr int max_missed_turns = 3;
 
 constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
 
 } // namespace
 
-Scheduler::Scheduler(const SchedulerConfig& config, Time now)
+Scheduler::Scheduler(const SchedulerConfig& config)
     : config_(config),
       pacer_(config.poll_interval, config.max_concurrent_claims),
       prefetch_(config.pool_size > 0 ? config.max_tasks : config.workers, config.max_window),
-      poison_(config.poison, now),
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
 
@@ -43,11 +45,8 @@ Scheduler::Action Scheduler::next(Time now) {
     const Time start_time = next_run_time();
     const bool can_start = start_time <= now;
     if (!can_start || (!claimed_since_run_ && jobs_.ready_tasks() < window().refill_below)) {
-        const Time claim_time = next_claim_time(now);
-        if (claim_time <= now) {
-            if (auto claim = begin_claim(claim_budget(), false, now)) return std::move(*claim);
-            return next(now); // another scheduler has just taken the turn for a suspect
-        }
+        const Time claim_time = next_claim_time();
+        if (claim_time <= now) return begin_claim(claim_budget(), false, now);
         if (!can_start) return Wait{std::min(start_time, claim_time)};
     }
     ++busy_workers_;
@@ -57,7 +56,7 @@ Scheduler::Action Scheduler::next(Time now) {
 
 Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
     const Time start_time = next_run_time();
-    return start_time <= now ? start_time : std::min(start_time, next_claim_time(now));
+    return start_time <= now ? start_time : std::min(start_time, next_claim_time());
 }
 
 Scheduler::Time Scheduler::next_start_time() const noexcept {
@@ -69,29 +68,17 @@ Scheduler::Time Scheduler::next_start_time() const noexcept {
     return rejected_.empty() ? Time{} : rejected_deadline_;
 }
 
-Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
-    return grant_.claims == 0U ? Time::max() : next_claim_time_if_granted(now);
+Scheduler::Time Scheduler::next_claim_time() const noexcept {
+    return grant_.claims == 0U ? Time::max() : next_claim_time_if_granted();
 }
 
 // Claims sent together with a settlement (chained claims) do not count towards the limit on
 // concurrent claims, because the settlement may be stuck waiting for a lock.
-Scheduler::Time Scheduler::next_claim_time_if_granted(Time now) const noexcept {
+Scheduler::Time Scheduler::next_claim_time_if_granted() const noexcept {
     if (!is_open()) return Time::max();
-    Time time = pacer_.next_claim(claims_);
+    const Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
-    if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
-    return std::max(time, isolation_.next_claim_time(now));
-}
-
-// Call after each change of the jobs or claims in flight.
-void Scheduler::report_activity() noexcept {
-    if (jobs_.started_count() + jobs_.ready_tasks() + claims_ > 0)
-        isolation_.set_busy_until(Time::max());
-    else if (idle())
-        isolation_.set_busy_until({});
-    else
-        isolation_.set_busy_until(
-            std::max(last_settlement_ + max_settlement_wait, rejected_deadline_));
+    return rejected_.empty() ? time : std::max(time, rejected_deadline_);
 }
 
 // How many more jobs max_in_flight allows. A job that holds a connection counts until it is
@@ -123,7 +110,7 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
     const std::size_t supply = jobs_.ready_tasks() + (claiming ? claims_ * slots_per_claim_ : 0);
     admission::SlotUse use{.held = running_tasks(), .granted = grant_.claims.value_or(0)};
     (has_prefetched_ ? use.prefetched : use.held) += supply;
-    if (!claims_soon && next_claim_time_if_granted(now) > now) return use;
+    if (!claims_soon && next_claim_time_if_granted() > now) return use;
     const std::size_t usable =
         config_.single_fifo_group ? saturating_sub(1, jobs_.started_count()) : startable_tasks();
     use.window = window();
@@ -136,8 +123,7 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
 // Without a backlog, other processes may be idle, so a prefetched job must start before they could claim it.
 admission::Window Scheduler::window() const noexcept {
     if (restrictions_.prefetch == Prefetch::none || config_.single_fifo_group) return {};
-    if ((config_.max_in_flight && !config_.pulled) || batches() || !poison_.allows_prefetch())
-        return {};
+    if ((config_.max_in_flight && !config_.pulled) || batches() || !may_prefetch_) return {};
     const bool has_backlog = pacer_.has_backlog();
     // The pool counts on prefetched jobs to occupy any worker that becomes free.
     if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size)) return {};
@@ -157,15 +143,14 @@ admission::Window Scheduler::window() const noexcept {
     return {std::max(quick, shared), std::max((quick + 1) / 2, (shared + 3) / 4)};
 }
 
-bool Scheduler::expects_outcome_within(std::chrono::milliseconds time, Time now) const noexcept {
+bool Scheduler::expects_outcome_within(std::chrono::milliseconds time) const noexcept {
     return (pacer_.has_backlog() || jobs_.started_count() > 1) && is_open() &&
-           !restrictions_.settles_at_once && !batches() && prefetch_.starts_in(time) > 0 &&
-           !isolating(now);
+           !restrictions_.settles_at_once && !batches() && prefetch_.starts_in(time) > 0;
 }
 
 Scheduler::Load Scheduler::load(Time now, std::size_t free_shared_workers) const noexcept {
     const bool is_failing = !pacer_.is_idle() && pacer_.next_claim() > now;
-    if (!is_open() || is_failing || isolating(now) ||
+    if (!is_open() || is_failing ||
         std::min(startable_tasks(), free_shared_workers) <= jobs_.ready_tasks())
         return Load::full;
     return pacer_.is_idle() ? Load::idle : Load::claiming;
@@ -186,21 +171,18 @@ std::size_t Scheduler::claim_budget() const noexcept {
 
     const bool fills_slots = config_.max_in_flight && !config_.pulled && config_.pool_size == 0 &&
                              restrictions_.prefetch != Prefetch::none && !restrictions_.max_wait &&
-                             !prefetch_.was_reset() && poison_.allows_prefetch();
+                             !prefetch_.was_reset() && may_prefetch_;
     std::size_t wanted = startable_tasks() + prefetch_target();
     if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
     return std::min(
         {saturating_sub(wanted, supply), prefetch_.max_claim(), restrictions_.max_claim});
 }
 
-std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
-    using enum SuspectIsolation::ClaimMode;
-    const auto mode = isolation_.begin_claim(now);
-    if (!mode) return std::nullopt;
-    if (mode == isolated) {
-        limit = 1;
-        isolated_job_ = nullptr; // the previous suspect's settlement may still be blocked
-    }
+// While suspects wait at the head of the queue, a larger claim would take them all only to release them.
+Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+    const bool skips_suspects = config_.suspect_slot != nullptr && !config_.suspect_slot->is_free();
+    const bool seeks_suspect = has_left_suspects_ && !skips_suspects;
+    if (seeks_suspect) limit = 1;
     claimed_since_run_ = true;
     if (grant_.claims) {
         if (!batches()) limit = std::min(limit, *grant_.claims);
@@ -210,19 +192,12 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
         has_prefetched_ = prefetch_target() > 0 || (has_prefetched_ && jobs_.ready_tasks() > 0);
     }
     ++(chained ? chained_claims_ : claims_);
-    report_activity();
-    auto threshold = poison_.suspect_threshold(now);
-    if (mode == unguarded)
-        threshold = released_suspect_.missed_turns < max_missed_turns
-                        ? poison_.last_attempt_threshold()
-                        : std::nullopt;
     constexpr std::chrono::microseconds no_wait{0};
     return Claim{
         .limit = limit,
         .chained = chained,
-        .isolated = mode == isolated,
-        .unguarded = mode == unguarded,
-        .suspect_threshold = threshold,
+        .skips_suspects = skips_suspects,
+        .seeks_suspect = seeks_suspect,
         .max_wait = prefetch_target() > 0 ? restrictions_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
@@ -232,7 +207,7 @@ std::optional<Scheduler::Claim> Scheduler::begin_claim(std::size_t limit, bool c
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (!is_open() || !restrictions_.chains_claims || config_.pool_size > 0 || prefetches() ||
-        batches() || isolating(now))
+        batches())
         return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
         return std::nullopt;
@@ -270,106 +245,87 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
-    const bool rejects = !is_open() || claim.restrictions_version != restrictions_.version;
-    // A claim that was held back, by its admission, does not show that a poison suspect is gone.
-    const bool held_back = jobs.empty() && result.rescan_at.has_value();
-    const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
-    if (claim.isolated && (rejects || held_back)) isolation_.end_turn();
-    const std::size_t admitted =
-        batches() ? admit_batch(jobs, limit, now) : admit_jobs(claim, jobs, limit, now);
-    for (std::size_t i = admitted; i < jobs.size(); ++i) {
-        jobs_.add_for_release(jobs[i]);
-        rejected_.insert(jobs[i].get());
-    }
+    if (claim.seeks_suspect) has_left_suspects_ = !jobs.empty() && jobs.front()->is_suspect();
+    const std::size_t rejected_before = rejected_.size();
+    if (!is_open() || claim.restrictions_version != restrictions_.version)
+        reject(jobs, now);
+    else if (batches())
+        admit_batch(jobs, now);
+    else
+        admit_jobs(claim, jobs, now);
+    const bool kept_all = rejected_.size() == rejected_before;
     for (auto& job : result.rejected) jobs_.add_for_release(std::move(job));
-    if (admitted < jobs.size()) {
-        rejected_deadline_ = now + max_settlement_wait;
-        prefetch_.reset();
-    } else {
+    if (kept_all)
         prefetch_.record_claim(jobs.size(), result.bytes);
-    }
+    else
+        prefetch_.reset();
 
     if (!jobs.empty()) {
+        adapt_prefetching(jobs, now);
         prefetch_.record_claim_time(now - claim.began);
         pacer_.found_jobs();
         drained_ = false;
     }
-    if (result.full || admitted < jobs.size())
+    if (result.full || !kept_all)
         pacer_.claim_was_full();
     else
         pacer_.claim_was_short(now, claim.epoch, jitter());
     rescan_pending_ = result.rescan_at.has_value();
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
-    report_activity();
+    if (claim.skips_suspects) pacer_.poll_by(now + suspect_poll_interval);
 }
 
-// Returns how many claimed jobs to keep: those before the first suspected poison job. The caller
-// releases the rest, to preserve order. Also requests isolation, or withdraws that request.
-std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
-    const auto find_suspect = [&](std::optional<int> threshold) {
-        return std::ranges::find_if(jobs, [&](const auto& job) {
-            return poison_.is_suspect(job->attempt(), job->lease_expired(), threshold);
-        });
-    };
-    const auto* suspect = find_suspect(claim.suspect_threshold);
-    if (claim.isolated && suspect != jobs.end()) {
-        isolated_job_ = suspect->get();
-        released_suspect_ = {};
-        isolation_.suspect_starts(poison_.protects_last_attempt(isolated_job_->attempt()), now);
-        return jobs.size();
+// A prefetched last attempt has to be released, so prefetching pauses while claims find such jobs.
+void Scheduler::adapt_prefetching(const JobList& claimed, Time now) {
+    if (std::ranges::any_of(claimed, [](const auto& job) { return job->is_last_attempt(); }))
+        no_prefetch_until_ = now + prefetch_pause;
+    may_prefetch_ = config_.has_spare_attempts && now >= no_prefetch_until_;
+}
+
+void Scheduler::reject(std::span<const JobPtr> jobs, Time now) {
+    for (const auto& job : jobs) {
+        jobs_.add_for_release(job);
+        rejected_.insert(job.get());
+        rejected_deadline_ = now + max_release_wait;
+        has_left_suspects_ |= job->is_suspect();
     }
-    if (claim.isolated) {
-        released_suspect_.missed_turns = jobs.empty() ? 0 : released_suspect_.missed_turns + 1;
-        isolation_.end_turn();
-        isolation_.withdraw();
-    } else if (claim.unguarded) {
-        if (suspect != jobs.end()) {
-            ++released_suspect_.missed_turns; // if it was released before, its turn came too late
-            isolation_.restart(now);
-        } else if (find_suspect(poison_.suspect_threshold(now)) != jobs.end()) {
-            released_suspect_ = {};
-            isolation_.give_up(now);
-        }
-        isolation_.withdraw();
-    }
-    const bool others_are_isolated = isolating(now);
-    if (suspect != jobs.end()) request_isolation(**suspect, now);
-    return others_are_isolated ? 0 : static_cast<std::size_t>(suspect - jobs.begin());
 }
 
-// An isolated claim takes one job, which need not be the suspect. If more urgent jobs keep coming
-// first, the suspect runs beside them rather than never.
-void Scheduler::request_isolation(const ScheduledJob& suspect, Time now) {
-    if (released_suspect_.id != suspect.id() || released_suspect_.attempt != suspect.attempt())
-        released_suspect_ = {suspect.id(), suspect.attempt()};
-    isolation_.request(now);
-    if (released_suspect_.missed_turns >= max_missed_turns) isolation_.give_up(now);
+// Returns false if the job is a suspect and another one is running.
+bool Scheduler::admit_if_suspect(const ScheduledJob& job) {
+    return !job.is_suspect() || config_.suspect_slot->take(job);
 }
 
-// Queues up to `limit` claimed jobs and returns how many. Stops at a job that has no free worker
-// and too few attempts left to risk losing one to a crash while it waits. The caller releases the rest.
-std::size_t Scheduler::admit_jobs(
-    const Claim& claim, const JobList& jobs, std::size_t limit, Time now) {
-    for (std::size_t i = 0; i < limit; ++i) {
-        const auto& job = jobs[i];
-        const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
+void Scheduler::leave_suspect_slot(const ScheduledJob& job) noexcept {
+    if (config_.suspect_slot != nullptr) config_.suspect_slot->leave(job);
+}
+
+// A job on its last attempt never waits for a worker, because a crash would make it dead without a run.
+// The jobs behind it are released with it, so that they do not overtake it.
+void Scheduler::admit_jobs(const Claim& claim, const JobList& jobs, Time now) {
+    for (std::span<const JobPtr> rest(jobs); !rest.empty(); rest = rest.subspan(1)) {
+        const JobPtr& job = rest.front();
         const bool waits = jobs_.ready_tasks() >= startable_tasks();
-        if (prefetches() && waits && !may_wait) return i;
-        jobs_.add(
-            job, now, waits && claim.max_wait.count() > 0 ? now + claim.max_wait : Time::max());
+        if (prefetches() && waits && job->is_last_attempt()) return reject(rest, now);
+        if (admit_if_suspect(*job))
+            jobs_.add(
+                job, now, waits && claim.max_wait.count() > 0 ? now + claim.max_wait : Time::max());
+        else
+            reject(rest.first(1), now);
     }
-    return limit;
 }
 
-// Queues up to `limit` claimed jobs as one batch and returns how many. A job on its last attempt
-// never shares a batch, so that a crash caused by another job cannot use up that attempt.
-std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time now) {
-    if (limit == 0) return 0;
-    std::size_t size = 0;
-    while (size < limit && !poison_.is_last_attempt(jobs[size]->attempt()) &&
-           jobs[size]->attempt() != config_.unshared_attempt)
-        ++size;
-    size = std::max<std::size_t>(size, 1);
+// Queues the first of the claimed jobs as one batch, and releases the others. A suspect or a job on its
+// last attempt never shares a batch, so that a crash that another job causes cannot use up that attempt.
+void Scheduler::admit_batch(const JobList& jobs, Time now) {
+    if (jobs.empty()) return;
+    if (!admit_if_suspect(*jobs.front())) return reject(jobs, now);
+    const auto runs_alone = [&](const JobPtr& job) {
+        return job->is_suspect() || job->is_last_attempt() ||
+               job->attempt() == config_.unshared_attempt;
+    };
+    const auto size = std::max<std::size_t>(
+        static_cast<std::size_t>(std::ranges::find_if(jobs, runs_alone) - jobs.begin()), 1);
     next_batch_size_ = size < jobs.size() ? 1 : std::min(config_.batch_size, next_batch_size_ * 2);
 
     // Split off jobs that an earlier handler is still running, so that the rest can start now.
@@ -385,13 +341,11 @@ std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time 
         jobs_.add_batch(std::move(still_running), now);
     }
     jobs_.add_batch(std::move(fresh), now);
-    return size;
+    reject(std::span<const JobPtr>(jobs).subspan(size), now);
 }
 
 void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now) {
     --(claim.chained ? chained_claims_ : claims_);
-    if (claim.isolated) isolation_.end_turn();
-    report_activity();
     switch (failure) {
     case ClaimFailure::read_only: pacer_.shorten_backoff(); [[fallthrough]];
     case ClaimFailure::error: return pacer_.claim_failed(now, jitter());
@@ -404,19 +358,13 @@ void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now)
 void Scheduler::job_settling(ScheduledJob& job, Time now) {
     jobs_.begin_settling(job);
     last_settlement_ = now;
-    if (&job == isolated_job_) isolation_.limit_turn(now + max_settlement_wait);
-    report_activity();
+    leave_suspect_slot(job); // now, because a lock can block the settlement indefinitely
 }
 
 void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
     rejected_.erase(&job);
     jobs_.finish(job, now);
-    report_activity();
-    if (&job == isolated_job_) {
-        isolated_job_ = nullptr;
-        isolation_.limit_turn(now);
-        isolation_.end_turn();
-    }
+    leave_suspect_slot(job);
     if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;
     switch (feedback) {
     case Feedback::none: break;
@@ -426,7 +374,7 @@ void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
     case Feedback::batch_rolled_back:
     case Feedback::failure: pacer_.pause(now, jitter()); break;
     }
-    if (std::exchange(wake_when_job_done_, false) || job.lost() ||
+    if (std::exchange(wake_when_job_done_, false) || job.lost() || job.is_suspect() ||
         (config_.drains && has_no_work()))
         pacer_.wake();
 }
@@ -434,7 +382,6 @@ void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
 void Scheduler::task_finished(
     const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time) {
     --busy_workers_;
-    report_activity();
     handed_over(jobs);
     if (handler_time) prefetch_.record_run(*handler_time);
     if (config_.drains && has_no_work()) pacer_.wake();
@@ -466,14 +413,12 @@ void Scheduler::release_stale(Time now) {
 
 void Scheduler::set_restrictions(const admission::Restrictions& restrictions) {
     const auto old = std::exchange(restrictions_, restrictions);
-    if (!restrictions.open) isolation_.withdraw();
     if (!restrictions.open || restrictions.version != old.version) jobs_.release_waiting();
     if (restrictions.open && (!old.open || restrictions.version != old.version)) wake();
 }
 
 void Scheduler::stop() {
     stopping_ = true;
-    isolation_.withdraw();
     jobs_.release_waiting();
 }
 

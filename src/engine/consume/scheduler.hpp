@@ -4,10 +4,9 @@
 #include "engine/admission/restrictions.hpp"
 #include "engine/admission/slot_arbiter.hpp"
 #include "engine/consume/job_index.hpp"
-#include "engine/consume/poison_policy.hpp"
 #include "engine/consume/poll_pacer.hpp"
 #include "engine/consume/prefetch_window.hpp"
-#include "engine/consume/suspect_isolation.hpp"
+#include "engine/consume/suspect_slot.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -16,6 +15,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -41,9 +41,9 @@ struct SchedulerConfig {
     std::size_t max_tasks = 0; // its share of that pool, or a receiver's workers; otherwise 0
     admission::Restrictions restrictions = {}; // until set_restrictions()
     std::chrono::milliseconds poll_interval{1'000};
-    PoisonPolicy::Config poison = {};
-    // Shared by the schedulers that one crash would end.
-    std::shared_ptr<SuspectIsolation> isolation = std::make_shared<SuspectIsolation>();
+    bool has_spare_attempts = true; // false: a crash would make any claimed job dead
+    SuspectSlot* suspect_slot =
+        nullptr;            // must outlive the scheduler; may be null if no job is a suspect
     std::uint32_t seed = 1; // for jitter
 };
 
@@ -64,10 +64,10 @@ public:
     // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
     struct Claim {
         std::size_t limit = 1;
-        bool chained = false;   // shares its round trip with a settlement
-        bool isolated = false;  // it has the turn of SuspectIsolation, so a suspect may run
-        bool unguarded = false; // the deadline of SuspectIsolation has passed
-        std::optional<int> suspect_threshold = {}; // see PoisonPolicy
+        bool chained = false;        // shares its round trip with a settlement
+        bool skips_suspects = false; // because one is running
+        bool seeks_suspect =
+            false; // it must start at the head of the queue, where suspects have been left
         std::chrono::microseconds max_wait =
             {}; // not zero: its jobs may wait this long, and no longer
         admission::Exclusions exclusions = {}; // for the owner to fill in
@@ -115,13 +115,13 @@ public:
         bool operator==(const Grant&) const = default;
     };
 
-    Scheduler(const SchedulerConfig& config, Time now);
+    explicit Scheduler(const SchedulerConfig& config);
 
     [[nodiscard]] Action next(Time now);
     // When next() will have something for a free worker to do, if nothing else happens.
     [[nodiscard]] Time next_action_time(Time now) const noexcept;
     // Like next_action_time(), but for claims only.
-    [[nodiscard]] Time next_claim_time(Time now) const noexcept;
+    [[nodiscard]] Time next_claim_time() const noexcept;
     // Like next_action_time(), but for running ready jobs only.
     [[nodiscard]] Time next_start_time() const noexcept;
 
@@ -176,7 +176,6 @@ public:
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
-    [[nodiscard]] bool isolating(Time now) const noexcept { return isolation_.is_restricted(now); }
     [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
 
     [[nodiscard]] admission::SlotUse slot_use(Time now) const noexcept;
@@ -209,8 +208,7 @@ public:
                (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
     }
     // Whether an outcome that waits for this long will probably get company, and holds up no other job.
-    [[nodiscard]] bool expects_outcome_within(
-        std::chrono::milliseconds time, Time now) const noexcept;
+    [[nodiscard]] bool expects_outcome_within(std::chrono::milliseconds time) const noexcept;
     [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
 
 private:
@@ -224,15 +222,14 @@ private:
     [[nodiscard]] admission::Window window() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept { return window().size; }
     [[nodiscard]] std::size_t claim_budget() const noexcept;
-    [[nodiscard]] Time next_claim_time_if_granted(Time now) const noexcept;
-    [[nodiscard]] std::optional<Claim> begin_claim(std::size_t limit, bool chained, Time now);
-    void request_isolation(const ScheduledJob& suspect, Time now);
-    void report_activity() noexcept;
-    [[nodiscard]] std::size_t count_before_suspect(
-        const Claim& claim, const JobList& jobs, Time now);
-    [[nodiscard]] std::size_t admit_jobs(
-        const Claim& claim, const JobList& jobs, std::size_t limit, Time now);
-    [[nodiscard]] std::size_t admit_batch(const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] Time next_claim_time_if_granted() const noexcept;
+    [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
+    void admit_jobs(const Claim& claim, const JobList& jobs, Time now);
+    void admit_batch(const JobList& jobs, Time now);
+    [[nodiscard]] bool admit_if_suspect(const ScheduledJob& job);
+    void reject(std::span<const JobPtr> jobs, Time now);
+    void leave_suspect_slot(const ScheduledJob& job) noexcept;
+    void adapt_prefetching(const JobList& claimed, Time now);
     [[nodiscard]] double jitter();
 
     SchedulerConfig config_;
@@ -240,8 +237,6 @@ private:
     JobIndex jobs_;
     PollPacer pacer_;
     PrefetchWindow prefetch_;
-    PoisonPolicy poison_;
-    SuspectIsolation::Member isolation_{config_.isolation, config_.poison.window};
     std::minstd_rand random_;
 
     std::size_t busy_workers_ = 0;
@@ -255,20 +250,17 @@ private:
     Grant grant_;
     std::size_t slots_per_claim_ = 1; // of the latest claim; concurrent claims take one each
     Time last_claim_{};               // when the latest claim began
-    // Claimed jobs being released because of PoisonPolicy. A crash would still cost them an
-    // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
+    // Jobs that a claim has taken but could not keep. A crash would still cost them an attempt, so no
+    // job starts until they are released or `rejected_deadline_` has passed.
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    struct ReleasedSuspect { // the latest for which isolation was requested
-        Id id = {};
-        int attempt = 0;
-        int missed_turns = 0;
-    };
-    ReleasedSuspect released_suspect_;
-    const ScheduledJob* isolated_job_ = nullptr; // the suspect that has the turn
-    Time last_settlement_{};                     // when the latest settlement began
-    bool claimed_since_run_ = false;             // true: start a ready job before prefetching more
-    bool has_prefetched_ = false; // so its ready jobs may have no worker of the pool yet
+    bool has_left_suspects_ =
+        false; // it has released a suspect, and no claim has since shown that none is left
+    bool may_prefetch_ = config_.has_spare_attempts;
+    Time no_prefetch_until_{};
+    Time last_settlement_{};         // when the latest settlement began
+    bool claimed_since_run_ = false; // true: start a ready job before prefetching more
+    bool has_prefetched_ = false;    // so its ready jobs may have no worker of the pool yet
     bool wake_when_job_done_ = false;
     bool rescan_pending_ = false;
     bool drained_ = false;

@@ -6,16 +6,6 @@
 
 namespace rowq::detail::consume {
 
-using namespace std::chrono_literals;
-
-namespace {
-
-struct IsolationOfProcess {
-    std::shared_ptr<SuspectIsolation> shared = std::make_shared<SuspectIsolation>();
-};
-
-} // namespace
-
 // A receiver's workers only claim and release. With row and advisory locks, each claims one job.
 std::size_t worker_count(const SubscriptionOptions& options) {
     constexpr std::size_t for_receivers = 16;
@@ -28,7 +18,7 @@ SchedulerConfig scheduler_config(
     const auto& options = *config.options;
     const ClaimStrategy strategy = queue.table.strategy();
     const auto& limits = queue.table.attempt_limits();
-    const auto limit = limits.upper_bound(1); // a batch handler has at most one
+    const int limit = limits.highest(); // a batch handler has only one
     return {
         .workers = worker_count(options),
         .max_in_flight = options.max_in_flight,
@@ -44,22 +34,15 @@ SchedulerConfig scheduler_config(
         .single_fifo_group = config.reads_one_fifo_group(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         // Otherwise a job that fails its batches would kill the heads of other FIFO groups.
-        .unshared_attempt =
-            queue.table.fifo() && limit != limits.end() ? std::optional(*limit) : std::nullopt,
+        .unshared_attempt = queue.table.fifo() && limit > 1 ? std::optional(limit) : std::nullopt,
         .drains = options.drain,
         .pulled = options.inbox != nullptr,
         .pool_size = options.worker_pool ? options.worker_pool->workers : 0,
         .max_tasks = options.worker_pool || options.inbox ? options.workers : 0,
         .restrictions = restrictions,
         .poll_interval = options.poll_interval,
-        .poison =
-            {.attempt_limits =
-                 strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
-                     ? std::set<int>()
-                     : limits,
-             .has_crash_marker = queue.table.has_crash_marker(),
-             .window = 1min + 2 * queue.lease},
-        .isolation = db::process_local<IsolationOfProcess>().shared,
+        .has_spare_attempts = !queue.table.claims_count_attempts() || limits.all() != std::set{1},
+        .suspect_slot = &db::process_local<SuspectSlot>(),
         .seed = std::random_device{}()};
 }
 

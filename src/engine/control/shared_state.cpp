@@ -312,15 +312,15 @@ void SharedState::remove_request(const std::string& id) const {
 }
 
 void SharedState::add_lease(const MaintenanceLeaseRow& lease) const {
-    write({db::make_call(sql_.insert_lease, {lease.id, lease.profile})});
+    write_transient({db::make_call(sql_.insert_lease, {lease.id, lease.profile})});
 }
 
 void SharedState::renew_lease(const std::string& id) const {
-    write({db::make_call(sql_.renew_lease, {id})});
+    write_transient({db::make_call(sql_.renew_lease, {id})});
 }
 
 void SharedState::remove_leases(const std::string& id_prefix) const {
-    write({db::make_call(sql_.delete_leases, {id_prefix + "%"})});
+    write_transient({db::make_call(sql_.delete_leases, {id_prefix + "%"})});
 }
 
 std::string SharedState::current_user() const {
@@ -339,11 +339,9 @@ void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& 
 }
 
 void SharedState::prune() const {
-    database_.write(
-        std::array{
-            db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
-            db::make_call(sql_.prune_records)},
-        limits_);
+    write_transient(
+        {db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
+         db::make_call(sql_.prune_records)});
 }
 
 std::vector<WorkerInfo> SharedState::workers() {
@@ -394,6 +392,12 @@ std::int64_t SharedState::write(const std::vector<db::Call>& calls) const {
         nullptr, [&] { return database_.write(calls, limits_).back().affected; });
 }
 
+void SharedState::write_transient(const std::vector<db::Call>& calls) const {
+    auto limits = limits_;
+    limits.may_be_lost = true;
+    db::retry_on_conflict(nullptr, [&] { return database_.write(calls, limits); });
+}
+
 // Every process updates the counters in the order of their queues, which avoids deadlocks.
 void SharedState::write_with_counters(db::Call call, const CountersByQueue& counters) const {
     std::vector<db::Call> calls;
@@ -405,7 +409,7 @@ void SharedState::write_with_counters(db::Call call, const CountersByQueue& coun
         if (c.dropped > 0)
             calls.push_back(db::make_call(sql_.add_drops, {counter_key(queue), c.dropped}));
     }
-    database_.write(calls, limits_);
+    write_transient(calls);
 }
 
 } // namespace rowq::detail::control

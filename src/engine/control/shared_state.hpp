@@ -151,6 +151,8 @@ private:
     [[nodiscard]] db::Result read(db::Call call) const;
     // Commits the calls together, and returns the number of rows that the last one changed.
     std::int64_t write(const std::vector<db::Call>& calls) const;
+    // For heartbeats and maintenance leases, which are soon written again, and must go on without a standby.
+    void write_transient(const std::vector<db::Call>& calls) const;
     void write_with_counters(db::Call call, const CountersByQueue& counters) const;
 
     db::Database& database_;

@@ -91,7 +91,7 @@ void check_attempt(const TableSpec& table, const sql::CatalogColumn& column, Fin
              fmt::format(
                  "describe it as attempt = {{ column = \"{0}\", from = 0 }} in TOML, or .attempt(\"{0}\", rowq::from_zero) in C++",
                  column.name)});
-    const int max_attempts = table.attempt_limits().empty() ? 0 : *table.attempt_limits().rbegin();
+    const int max_attempts = table.attempt_limits().highest();
     const int limit = sql::max_counter(column) - table.first_attempt();
     if (max_attempts > limit && sql::max_counter(column) < INT32_MAX)
         findings.push_back(
@@ -231,7 +231,7 @@ Findings role_warnings(const TableSpec& table, const sql::Catalog& catalog) {
                  "jobs with the same second in column \"{}\" are ordered by their id, which may differ from the order of insertion",
                  table.column(table.order_role())),
              "set order_by to a sequence column, or use ascending ids", Severity::warning});
-    if (!table.attempt_limits().empty() && !table.has(Role::attempt))
+    if (table.attempt_limits().any() && !table.has(Role::attempt))
         findings.push_back(
             {ErrorCode::invalid_config,
              "the table has no attempt column, so each process counts max_attempts in memory, "

@@ -64,8 +64,7 @@ constexpr Feature batch_tx{"a batch handler's Tx", [](auto& r) { return r.batche
 constexpr Feature leased_tx{
     "a handler's Tx with leases", [](auto& r) { return r.writes && lease.is_used_by(r); }};
 
-constexpr Feature attempts{
-    "max_attempts", [](auto& r) { return !r.table.attempt_limits().empty(); }};
+constexpr Feature attempts{"max_attempts", [](auto& r) { return r.table.attempt_limits().any(); }};
 constexpr Feature moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
 constexpr Feature dead_table{"a dead-letter table", [](auto& r) {
                                  return moves_dead.is_used_by(r) && !queues.is_used_by(r);

@@ -1,6 +1,8 @@
 // The internal table description: maps roles to columns and holds a subscription's claim settings.
 #pragma once
 
+#include "model/table/attempt_limits.hpp"
+
 #include <rowq/claim_strategy.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/time_format.hpp>
@@ -163,9 +165,12 @@ public:
     }
     void set_isolation(Isolation level) noexcept { isolation_ = level; }
 
-    // The values of max_attempts among the subscription's kinds.
-    [[nodiscard]] const std::set<int>& attempt_limits() const noexcept { return attempt_limits_; }
-    void set_attempt_limits(std::set<int> limits) { attempt_limits_ = std::move(limits); }
+    [[nodiscard]] const AttemptLimits& attempt_limits() const noexcept { return attempt_limits_; }
+    void set_attempt_limits(AttemptLimits limits) { attempt_limits_ = std::move(limits); }
+    // Whether a claim counts an attempt, so that a crash uses one.
+    [[nodiscard]] bool claims_count_attempts() const noexcept {
+        return strategy() != ClaimStrategy::row_lock && has(Role::attempt);
+    }
 
     // The only kinds that claims take; empty: all. Unlike the jobs that condition() leaves out,
     // those of other kinds keep their places in FIFO groups.
@@ -407,7 +412,7 @@ private:
     bool has_finished_at_ = false;
     std::optional<int> max_error_length_;
     std::vector<Value> other_pending_;
-    std::set<int> attempt_limits_;
+    AttemptLimits attempt_limits_;
     std::vector<std::string> kinds_;
     std::optional<Id> only_job_;
     bool all_fifo_groups_ = false;

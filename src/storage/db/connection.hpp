@@ -41,7 +41,8 @@ struct RunOptions {
     std::optional<Isolation> isolation = {};
     bool retries_timeouts = true; // once, on a new connection, like any other loss of a connection
     bool stays_local = false;     // on Citus: it needs no other node, so no settings are sent along
-    // The work is done again if a crash of the server undoes it, so on PostgreSQL its commit does not wait for the disk.
+    // The work is done again if a crash or failover undoes it, so on PostgreSQL its commit waits neither for the
+    // disk nor for a standby.
     bool may_be_lost = false;
     // If the run leaves a transaction open: until that ends, the server closes the session after waiting this
     // long for a statement, which frees its locks. 0: unchanged, but see Database::transact(). Not on SQLite.
@@ -224,7 +225,15 @@ protected:
         return error;
     }
 
+    // The drivers call this when they close a session whose statement has timed out.
+    void report_abandoned() const noexcept {
+        if (on_abandoned_) on_abandoned_();
+    }
+
 private:
+    friend class ServerDatabase;
+    std::function<void()> on_abandoned_;
+
     friend class Pool; // sets the members below when it opens the connection
     std::function<void()> on_read_only_;
     std::chrono::steady_clock::time_point opened_at_;

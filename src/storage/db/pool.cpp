@@ -126,6 +126,16 @@ void Pool::report_move(std::size_t host) noexcept {
     recovery_.new_host = host;
 }
 
+void Pool::refuse_writes(std::optional<Error> reason) {
+    const std::lock_guard lock(mutex_);
+    write_refusal_ = std::move(reason);
+}
+
+void Pool::check_writes() const {
+    const std::lock_guard lock(mutex_);
+    if (write_refusal_ && !closed_) throw Error(*write_refusal_);
+}
+
 Pool::Recovery Pool::take_recovery() {
     const std::lock_guard lock(mutex_);
     return std::exchange(recovery_, {});
@@ -251,6 +261,7 @@ PooledConnection Pool::acquire_for(const RunOptions& options) {
 
 PooledConnection Pool::acquire_spare(std::mutex& turn, std::stop_token stop) {
     for (;;) {
+        check_writes();
         Waiter self{Use::held};
         std::unique_lock lock(turn);
         wait(self, stop, Time::max());

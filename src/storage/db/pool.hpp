@@ -99,6 +99,10 @@ public:
     // Like report_read_only(), when new connections go to the URL's host with this index from now on.
     void report_move(std::size_t host) noexcept;
 
+    // Makes check_writes() and acquire_spare() throw this error, until a call without one.
+    void refuse_writes(std::optional<Error> reason);
+    void check_writes() const;
+
     // What has happened since the last call, for the log.
     struct Recovery {
         // The time from the first of some failed connection attempts to the next successful one.
@@ -174,6 +178,7 @@ private:
     std::size_t connected_in_use_ = 0; // the permits that have their connection
     Time full_until_ = {};             // the server is assumed to have no free connection
     std::optional<Error> refusal_;
+    std::optional<Error> write_refusal_;
     std::function<void()> on_connecting_;
     std::uint64_t loan_ = 1;                   // the number of the present or next loan
     platform::PollableFlag* lender_ = nullptr; // null without a loan

@@ -5,6 +5,8 @@
 
 #include <rowq/error.hpp>
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace rowq::detail::db {
@@ -30,13 +32,45 @@ private:
 } // namespace
 
 ServerDatabase::ServerDatabase(const Options& options)
-    : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout) {}
+    : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout),
+      abandoned_(
+          {.cancel =
+               [this](const auto& sessions) { return cancel(*connect().connection, sessions); },
+           .refuse_writes = [this](std::size_t stalled) { refuse_writes(stalled); }}) {}
+
+void ServerDatabase::close() noexcept {
+    pool_.close();
+    abandoned_.request_stop();
+}
+
+void ServerDatabase::shut_down() noexcept {
+    close();
+    abandoned_.stop();
+}
+
+ConnectedSession ServerDatabase::open() {
+    auto session = connect();
+    session.connection->on_abandoned_ = [this, name = session.name] { abandoned_.add(name); };
+    return session;
+}
+
+// The code is `connect`, because callers should treat this like any other outage.
+void ServerDatabase::refuse_writes(std::size_t stalled_sessions) {
+    if (stalled_sessions == 0) return pool_.refuse_writes(std::nullopt);
+    pool_.refuse_writes(Error(
+        ErrorCode::connect,
+        fmt::format(
+            "{} sessions of {} are stalled, so rowq starts no new write until they end: look for a "
+            "missing synchronous standby or a stalled disk",
+            stalled_sessions, name()),
+        {.retryable = true}));
+}
 
 std::unique_ptr<Connection> ServerDatabase::connect_for_pool() {
-    auto [connection, server] = connect();
+    auto session = open();
     const std::lock_guard lock(mutex_);
-    server_ = std::move(server);
-    return std::move(connection);
+    server_ = std::move(session.server);
+    return std::move(session.connection);
 }
 
 Server ServerDatabase::server() {
@@ -51,7 +85,8 @@ Server ServerDatabase::server() {
 
 // A read changes nothing, so its outcome is never in doubt.
 Results ServerDatabase::read(std::span<const Call> calls, RunOptions limits) try {
-    return write(calls, limits);
+    if (calls.empty()) return {};
+    return run([&](Transaction& transaction) { return transaction.finish(calls); }, limits);
 } catch (const Error& error) {
     if (!error.outcome_unknown()) throw;
     auto details = error.details();
@@ -60,6 +95,11 @@ Results ServerDatabase::read(std::span<const Call> calls, RunOptions limits) try
 }
 
 Results ServerDatabase::transact(const Work& work, RunOptions limits) {
+    if (!limits.may_be_lost || !commits_asynchronously()) pool_.check_writes();
+    return run(work, limits);
+}
+
+Results ServerDatabase::run(const Work& work, RunOptions limits) {
     if (limits.idle.count() == 0 && (limits.use == Use::engine || limits.use == Use::renewal))
         limits.idle = default_idle_timeout;
     for (bool again = false;; again = true) {
@@ -82,6 +122,7 @@ Results ServerDatabase::transact(const Work& work, RunOptions limits) {
 }
 
 std::unique_ptr<PooledTransaction> ServerDatabase::open_transaction(RunOptions limits) {
+    pool_.check_writes();
     return std::make_unique<ServerTransaction>(pool_.acquire({}, Use::held), limits);
 }
 

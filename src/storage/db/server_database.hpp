@@ -1,6 +1,7 @@
 // The part of Database that PostgreSQL, MySQL and MariaDB share: work runs on pooled connections.
 #pragma once
 
+#include "storage/db/abandoned_sessions.hpp"
 #include "storage/db/database.hpp"
 
 #include <memory>
@@ -12,9 +13,10 @@ namespace rowq::detail::db {
 struct ConnectedSession {
     std::unique_ptr<Connection> connection;
     Server server;
+    std::string name; // see AbandonedSessions::add()
 };
 
-// A derived class must call close() in its destructor: the connections refer to its members.
+// A derived class must call shut_down() in its destructor: the connections refer to its members.
 class ServerDatabase : public Database {
 public:
     explicit ServerDatabase(const Options& options);
@@ -26,18 +28,31 @@ public:
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return &pool_; }
     [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override {
-        return connect().connection;
+        return open().connection;
     }
     void reserve(std::size_t connections) override { pool_.reserve(connections); }
-    void close() noexcept final { pool_.close(); }
+    void close() noexcept final;
+
+protected:
+    void shut_down() noexcept;
 
 private:
     [[nodiscard]] virtual ConnectedSession connect() = 0; // throws `connect`
+    // See AbandonedSessions::Callbacks::cancel.
+    [[nodiscard]] virtual AbandonedSessions::Names cancel(
+        Connection& connection, const AbandonedSessions::Names& sessions) = 0;
+    // Whether RunOptions::may_be_lost has an effect.
+    [[nodiscard]] virtual bool commits_asynchronously() const noexcept { return false; }
+
+    [[nodiscard]] ConnectedSession open();
+    Results run(const Work& work, RunOptions limits);
+    void refuse_writes(std::size_t stalled_sessions);
     std::unique_ptr<Connection> connect_for_pool();
 
     std::mutex mutex_;
     std::optional<Server> server_; // from the newest connection
     Pool pool_;
+    AbandonedSessions abandoned_;
 };
 
 } // namespace rowq::detail::db

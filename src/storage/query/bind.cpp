@@ -50,11 +50,9 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::queue: return inputs.queue;
     case sql::Parameter::subscription_queue: return inputs.subscription_queue;
     case sql::Parameter::now: return inputs.now;
-    case sql::Parameter::suspect_threshold:
-        return inputs.suspect_threshold > 0 ? std::int64_t{inputs.suspect_threshold} : Value{};
+    case sql::Parameter::skips_suspects: return std::int64_t{inputs.skips_suspects ? 1 : 0};
     case sql::Parameter::released_lease:
         return inputs.released_lease ? *inputs.released_lease : Value{};
-    case sql::Parameter::attempt_refund: return std::int64_t{inputs.refunds_attempt ? 1 : 0};
     case sql::Parameter::lease_cutoff:
         return std::min(inputs.now, inputs.oldest_lease - Timestamp::duration(1));
     case sql::Parameter::channel: return inputs.channel;
@@ -131,9 +129,8 @@ void read_output(
     switch (output) {
     case sql::Output::id: read_id(row, decode_id(statement, value)); break;
     case sql::Output::attempt: row.content.attempt = read_attempt(value); break;
-    case sql::Output::crashed_attempt: // follows Output::attempt, and overrides it
+    case sql::Output::lease_expired:
         row.content.lease_expired = !std::holds_alternative<Null>(value);
-        if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
     case sql::Output::token: row.token = statement.token_encoding.decode(value); break;
     case sql::Output::incarnation: row.content.incarnation = as_text(value).value_or(""); break;

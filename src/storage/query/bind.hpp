@@ -81,9 +81,8 @@ struct Inputs {
     std::string held_fifo_groups = {};
     std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
-    int suspect_threshold = 0;                        // 0: none
+    bool skips_suspects = false;
     std::optional<Timestamp> released_lease = {};
-    bool refunds_attempt = true;
     const Failure* failure = nullptr;
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row

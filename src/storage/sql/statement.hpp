@@ -49,12 +49,9 @@ enum class Parameter : std::uint8_t {
     cursor_priority,
     cursor_order,
     cursor_id,
-    lease_cutoff, // leases that end at or before this instant may be taken over
-    // The attempt from which a job with an expired lease is suspected of crashing its worker.
-    // Claiming such a job does not increment its attempt. NULL: no job is suspected.
-    suspect_threshold,
+    lease_cutoff,   // leases that end at or before this instant may be taken over
+    skips_suspects, // integer: 1 if a claim must leave out the suspects, otherwise 0
     released_lease, // what a release leaves in locked_until: NULL, or a time in the past
-    attempt_refund, // what a release subtracts from the attempt; NULL: 1
     status,         // the status of a new job
     worker,         // text: this process, as "host:pid"
     process_id,     // integer
@@ -85,10 +82,10 @@ enum class Output : std::uint8_t {
     shard,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
-    priority,        // with order and id, the cursor for a later claim
-    order,           // the value of TableSpec::order_role(), unless that is the id
-    version,         // text: PostgreSQL's ctid, valid until the row is updated
-    crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
+    priority,      // with order and id, the cursor for a later claim
+    order,         // the value of TableSpec::order_role(), unless that is the id
+    version,       // text: PostgreSQL's ctid, valid until the row is updated
+    lease_expired, // NULL unless the row had an expired lease
     due_at,
     created_at,  // stands in for a due_at that is missing or NULL; follows it
     json_column, // consecutive: JsonColumns::headers, then JsonColumns::row

@@ -120,26 +120,19 @@ Sql TableSql::set_locked_by() const {
     return equals(Role::locked_by, truncated(Role::locked_by, Parameter::worker));
 }
 
-// Assigns attempt before locked_until, because on MySQL later assignments see the new values.
 Sql TableSql::set_lease() const {
-    const std::string lease = column(Role::locked_until);
-    Sql taken = separated(
-        {lease + " = " + lease_time(Parameter::expiry), set_locked_by(), status_is(Status::running),
+    return separated(
+        {has(Role::attempt) ? set_next_attempt() : "",
+         column(Role::locked_until) + " = " + lease_time(Parameter::expiry), set_locked_by(),
+         status_is(Status::running),
          equals(Role::started_at, time(Role::started_at, Parameter::now))},
         ", ");
-    if (!has(Role::attempt)) return taken;
-    if (!table.has_crash_marker()) return set_next_attempt() + ", " + taken;
-    const std::string attempt = column(Role::attempt);
-    return attempt + " = CASE WHEN " + lease + " IS NOT NULL AND " + attempt_number() +
-           " + 0 >= " + Parameter::suspect_threshold + " THEN " + attempt + " ELSE " +
-           next_attempt() + " END, " + taken;
 }
 
-ResultColumn TableSql::crashed_attempt() const {
+ResultColumn TableSql::lease_expired() const {
     return {
-        "CASE WHEN " + column(Role::locked_until) + " IS NOT NULL THEN " + attempt_number() +
-            " END",
-        Output::crashed_attempt};
+        "CASE WHEN " + column(Role::locked_until) + " IS NOT NULL THEN 1 END",
+        Output::lease_expired};
 }
 
 std::string TableSql::lock_key() const {

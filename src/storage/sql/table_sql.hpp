@@ -100,8 +100,7 @@ struct TableSql {
     // The attempt column plus 1. Treats NULL as a new job and saturates at the type's maximum.
     [[nodiscard]] std::string next_attempt() const;
     [[nodiscard]] std::string set_next_attempt() const;
-    // The SET list of a lease claim: writes the lease, worker and status, and increments the
-    // attempt, except for a suspected poison job (see Parameter::suspect_threshold).
+    // The SET list of a lease claim: writes the lease, worker and status, and increments the attempt.
     [[nodiscard]] Sql set_lease() const;
     [[nodiscard]] Sql set_locked_by() const;
     // The rendered lock key, as a text expression; NULL renders as empty text.
@@ -128,7 +127,7 @@ struct TableSql {
     [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;
     // Adds the sort columns other than the id, so that a later claim can resume after the row.
     [[nodiscard]] ResultColumns with_sort_key(ResultColumns columns) const;
-    [[nodiscard]] ResultColumn crashed_attempt() const;
+    [[nodiscard]] ResultColumn lease_expired() const;
     // The result column that identifies a row's FIFO group, for claims across all groups.
     [[nodiscard]] ResultColumn group_column() const;
 

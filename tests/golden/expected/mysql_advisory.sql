@@ -151,7 +151,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, payload, crashed attempt
+-- claim -> lock, id, attempt, json column, payload, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -192,7 +192,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, payload, crashed attempt
+-- claim -> lock, id, attempt, json column, payload, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -230,7 +230,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, payload, crashed attempt
+-- claim -> lock, id, attempt, json column, payload, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;
@@ -245,8 +245,8 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
@@ -261,7 +261,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, lease expired
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
 
@@ -308,7 +308,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, json column, payload, crashed attempt
+-- claim -> lock, id, json column, payload, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload`,
     `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -392,7 +392,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -436,7 +436,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -477,7 +477,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
     AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -492,8 +492,8 @@ UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
@@ -508,7 +508,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?4;
@@ -610,7 +610,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -652,7 +652,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -692,7 +692,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -707,8 +707,8 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
@@ -723,7 +723,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
     `id` LIMIT ?4;
@@ -776,7 +776,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -818,7 +818,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -857,7 +857,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
     AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -872,8 +872,8 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
@@ -898,7 +898,7 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 -- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
 
@@ -1073,11 +1073,11 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+-- release: ?1 id
+UPDATE `jobs` SET `attempt` = `attempt` - 1 WHERE `id` = ?1;
 
 -- dead letter: ?1 id
 INSERT INTO `dead_letters` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,

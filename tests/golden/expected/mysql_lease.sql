@@ -110,27 +110,26 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt, created_at
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
-    FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
-    COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
-    BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, lease expired, created_at
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
+    IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2
+    LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, crashed attempt, created_at
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
-    FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
-    (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
-    ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true))
-    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, lease expired, created_at
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE (`retry_after` >
+    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
     (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE
     SKIP LOCKED;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
-    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
-    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, json column, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -163,9 +162,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -190,7 +189,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, lease expired
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
     ORDER BY `retry_after`, `id` LIMIT ?5;
@@ -217,7 +216,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, lease expired
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
@@ -306,7 +305,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -367,9 +366,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -421,7 +420,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -449,7 +448,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `priority` + 0, `payload` FROM `jobs`
     WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
@@ -516,9 +515,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -570,32 +569,30 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
-    '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS
+    NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`locked_until` IS NULL OR
+    IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
-    COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?6) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ',
-    LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
+    > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until`
+    IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND (`locked_until`
+    IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
+    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
-    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
-    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
@@ -629,9 +626,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -668,7 +665,7 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
     ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -751,29 +748,26 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3)
+    AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true))
-    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
+    > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <=
+    ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3
+    WHERE `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6)
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
-    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
-    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, awaited, payload
 SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `priority` + 0, `payload` FROM
@@ -806,9 +800,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -833,7 +827,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
     IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
@@ -861,7 +855,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, version, crashed attempt
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
     `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
@@ -891,7 +885,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, version, crashed attempt
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
     ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
     (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
@@ -963,9 +957,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -1012,27 +1006,26 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL
-    OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until`
-    <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
+    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <=
+    ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4
+    FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, version, crashed attempt, created_at
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
-    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS
-    NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, version, lease expired, created_at
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
+    > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND
+    COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
-    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
-    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
@@ -1065,9 +1058,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -1103,7 +1096,7 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
+-- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
     AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?4;
@@ -1164,24 +1157,23 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 ---- lease_rows
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, created_at
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
-    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <=
-    ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
-    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY
-    rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id` AS rowq_1 FROM `jobs`
+    FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id`
+    NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1
+    WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, created_at
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
-    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
-    FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2)
-    ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id` AS rowq_1 FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
+    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?4
+    FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND
-    COALESCE(`attempt`, 1) + 0 >= ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE
-    `id` IN (?3...);
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id`
+    IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, data, data, data
 SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
@@ -1218,13 +1210,13 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
-    `locked_until` = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2 AND `locked_until`
+    = ?3;
 
 -- dead letter: ?1 id, ?2 token
 INSERT INTO `dead_letters` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,

@@ -134,42 +134,39 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, lease expired
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, lease expired
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, payload, crashed attempt, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6
-    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0
-    THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
-    c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
-    SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, payload, lease expired, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND ("locked_until"
+    IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "retry_after",
+    "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "payload" AS c4, "retry_after"
+    AS c5, rowq_expired AS c6, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5, c6
+    FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, payload, crashed attempt, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
-    AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
-    AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6,
-    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0,
-    o1;
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, json column, payload, lease expired, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
+    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
+    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "retry_after" AS c3, "payload" AS c4, "retry_after" AS c5, rowq_expired AS c6, "retry_after" AS
+    o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -209,9 +206,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -244,7 +241,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, lease expired
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5;
@@ -271,7 +268,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT *
@@ -279,7 +276,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "re
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
     "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
@@ -292,7 +289,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, json column, payload, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, json column, payload, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
@@ -305,7 +302,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
     rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, json column, payload, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, json column, payload, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -395,7 +392,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, crashed attempt
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
     "retry_after", "id" LIMIT $5) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after"
@@ -434,7 +431,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -492,9 +489,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -557,7 +554,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, awaited, payload, version, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, awaited, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -655,9 +652,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -715,7 +712,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -738,7 +735,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
@@ -748,57 +745,55 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
-    FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
+    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
-    SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority
-    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
-    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
-    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt",
-    1) + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
-    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM
-    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7,
-    "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
-
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
-    ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE
+    SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS
+    rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND CASE
     WHEN "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease '
     || CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO
+    KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" =
+    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
+    ELSE 2 END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
+    "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN "locked_until" IS NULL
+    THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
-    KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until"
-    IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
-    "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5,
-    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
-    ORDER BY o0, o1, o2;
+    KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS
+    c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
+    o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -840,9 +835,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -886,7 +881,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -987,7 +982,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -1002,51 +997,49 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
     UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until"
     <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR
     NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt, created_at
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
     "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
-    rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
     rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
-    THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
-    LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    COALESCE("attempt", 1) + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM
+    THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
+    rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $6 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
     AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5, "payload" AS
-    c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0, "retry_after"
+    c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
     o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
-    ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR
-    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $8 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN "attempt" ELSE CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4,
-    "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS
-    c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7,
-    c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
+    "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until" <= $6) AND
+    COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO KEY
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5,
+    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
+    ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1086,9 +1079,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -1121,7 +1114,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, crashed attempt
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -1167,7 +1160,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, crashed attempt
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1268,9 +1261,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -1324,7 +1317,7 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1338,50 +1331,47 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
     UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
-    FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
-    OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
-    rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
-    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS
-    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
+    "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
+    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
+    NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
+    "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS
+    c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
+    o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, headers, awaited, payload, version, crashed attempt, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
-    ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
-    "locked_until" = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5,
-    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_crashed AS c9, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
-    ORDER BY o0, o1, o2;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
+    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
+    ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority"
+    AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1421,9 +1411,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -1473,7 +1463,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, crashed attempt
+-- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
@@ -1550,29 +1540,27 @@ SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) A
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND COALESCE("attempt", 1) + 0 >= $4 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
-    "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
-    "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
+    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $4 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_expired AS c6, "id" AS o0) SELECT c0,
+    c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, created_at
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
-    IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR
-    NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
-    "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END
-    END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5,
-    rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data, created_at
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
+    END AS rowq_expired FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_expired AS c6, "id" AS
+    o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1611,13 +1599,13 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 -- retry_after: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 attempt refund, $3 id, $4 token
-UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
-    "locked_until" IS NOT DISTINCT FROM $4;
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2 AND "locked_until"
+    IS NOT DISTINCT FROM $3;
 
 -- dead letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2

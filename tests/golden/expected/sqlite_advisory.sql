@@ -60,12 +60,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, lease expired
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
     "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?3)), true)) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
@@ -90,8 +90,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -128,7 +128,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, crashed attempt
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND (?2 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL
@@ -136,7 +136,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
@@ -192,13 +192,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, lease expired
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
     NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value
@@ -229,8 +229,8 @@ UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -318,13 +318,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, lease expired
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))
@@ -354,8 +354,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -393,12 +393,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, version, lease expired
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?3)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, version, lease expired
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND (?4
     IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
@@ -427,8 +427,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
 -- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -527,11 +527,11 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
--- release: ?1 attempt refund, ?2 id
-UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+-- release: ?1 id
+UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
 
 -- dead letter: ?1 id
 INSERT INTO "dead_letters" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",

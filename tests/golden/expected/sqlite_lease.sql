@@ -75,30 +75,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, payload, crashed attempt, created_at
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, payload, lease expired, created_at
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
-    LIMIT ?5;
+    "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND
+    ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, payload, crashed attempt, created_at
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, payload, lease expired, created_at
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE
-    WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "retry_after"
-    IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
-    (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
-    "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
-    "retry_after", "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND
-    "retry_after" <= ?7 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
+    WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2
+    AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after", "id"
-    LIMIT ?6) LIMIT ?6;
+    LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
-    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
-    json_each(?3));
+-- claim: ?1 expiry, ?2 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -109,9 +106,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -157,7 +154,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, json column, payload, crashed attempt
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, json column, payload, lease expired
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1
     AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
@@ -166,7 +163,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER
     BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, json column, payload, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, json column, payload, lease expired
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
     (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
@@ -234,7 +231,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
@@ -264,9 +261,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -315,7 +312,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, queue, awaited, payload, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, queue, awaited, payload, version, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
@@ -377,9 +374,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -428,37 +425,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
-    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END
-    FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT
-    ?6;
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
-    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
-    ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id",
-    COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload", "priority",
-    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
-    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND
+    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
+    "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    "retry_after", "headers", "priority" + 0, "payload", "priority", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2
+    AND "queue" = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
-    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
-    json_each(?3));
+-- claim: ?1 expiry, ?2 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -469,9 +463,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -573,35 +567,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, partition key, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, partition key, awaited, payload, version, lease expired, created_at
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
-    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after"
-    <= ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
+    "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND ("locked_until" IS
+    NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, partition key, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, partition key, awaited, payload, version, lease expired, created_at
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
-    ?3 AND "queue" = ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
+    1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4
+    AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
+    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS
+    text), "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
+    "retry_after" <= ?8 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
-    "retry_after", CAST("account" AS text), "priority" + 0, "payload", "priority", "retry_after",
-    CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND
-    ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
-    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
-    json_each(?3));
+-- claim: ?1 expiry, ?2 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -612,9 +605,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -661,7 +654,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, json column, partition key, awaited, payload, version, crashed attempt
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, json column, partition key, awaited, payload, version, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "priority" >
@@ -726,9 +719,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -762,34 +755,32 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
-    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END
-    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3)
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, headers, awaited, payload, version, crashed attempt, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
-    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
-    ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
-    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers",
-    "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND
-    "retry_after" <= ?7 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
+    "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL
+    OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT *
+    FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
-    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
-    json_each(?3));
+-- claim: ?1 expiry, ?2 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -800,9 +791,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -895,21 +886,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, created_at
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
-    THEN COALESCE("attempt", 1) END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <=
-    ?1) AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
-    "id" LIMIT ?3;
+    THEN 1 END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, created_at
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
-    THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
-    true)) ORDER BY "id" LIMIT ?4;
+    THEN 1 END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
+    (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "id"
+    LIMIT ?4;
 
--- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
-    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
-    json_each(?3));
+-- claim: ?1 expiry, ?2 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -920,13 +909,13 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 id, ?2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
--- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
-    "locked_until" = ?4;
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2 AND "locked_until"
+    = ?3;
 
 -- dead letter: ?1 id, ?2 token
 INSERT INTO "dead_letters" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",

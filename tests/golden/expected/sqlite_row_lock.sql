@@ -56,12 +56,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, lease expired
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
     LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
     ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
@@ -121,14 +121,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, crashed attempt
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL
     AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
     "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
     WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
     FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, lease expired
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
     ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
@@ -182,7 +182,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <=
     ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -252,7 +252,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, queue, version, crashed attempt
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, queue, version, lease expired
 SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -351,12 +351,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
@@ -423,12 +423,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
@@ -545,12 +545,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
@@ -617,7 +617,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids -> id, partition key, version, crashed attempt
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids -> id, partition key, version, lease expired
 SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" =
     ?3 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL
@@ -706,12 +706,12 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2
     AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, version, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, version, lease expired
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT *

@@ -38,14 +38,6 @@ private:
     void before_write_lock() override { static_cast<void>(leases.begin_settling(lease)); }
 };
 
-// Flags suspected poison jobs, whose attempt the claim did not increment. Must match the claim SQL.
-void mark_uncounted_attempts(std::vector<ClaimedRow>& rows, int suspect_threshold) {
-    if (suspect_threshold == 0) return;
-    for (auto& row : rows)
-        row.content.attempt_uncounted =
-            row.content.lease_expired && row.content.attempt >= suspect_threshold;
-}
-
 // Appends the rows that a claim returned, except those whose lease a trigger prevented.
 void append_leased(
     std::vector<ClaimedRow>& rows, const sql::ClaimQuery& claim, db::Results& results,
@@ -90,7 +82,7 @@ private:
         return filter;
     }
     template <class Step>
-    [[nodiscard]] Rows lease(const Filter& filter, int suspect_threshold, const Step& step);
+    [[nodiscard]] Rows lease(const Filter& filter, const Step& step);
     void lease_shares(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, std::span<KeyShare> shares,
         ShareOf& share_of) const;
@@ -112,7 +104,7 @@ private:
         const std::vector<std::string>& groups) const;
     void write_leases(const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const;
     [[nodiscard]] std::optional<ClaimResult> claim_ordered_batch(const ClaimRequest& request);
-    [[nodiscard]] Rows lease_claimable(const Scan& scan, int suspect_threshold, std::size_t& n);
+    [[nodiscard]] Rows lease_claimable(const Scan& scan, std::size_t& n);
     [[nodiscard]] std::optional<Id> first_candidate(const Scan& scan) const;
     [[nodiscard]] ClaimResult claim_heads(const ClaimRequest& request);
     void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
@@ -139,8 +131,7 @@ std::string LeaseClaims::id_list(const Rows& rows) const {
 
 // Runs one transaction, in which `step` leases rows by the method of the filter's plan.
 template <class Step>
-LeaseClaims::Rows LeaseClaims::lease(
-    const Filter& filter, int suspect_threshold, const Step& step) {
+LeaseClaims::Rows LeaseClaims::lease(const Filter& filter, const Step& step) {
     Rows rows;
     const auto work = [&](db::Transaction& transaction) {
         rows.clear(); // discard the results of a rolled-back try
@@ -148,7 +139,6 @@ LeaseClaims::Rows LeaseClaims::lease(
         // lease.
         ClaimTransaction tx{transaction, filter, queue_.inputs(filter), rows};
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
-        tx.inputs.suspect_threshold = suspect_threshold;
         skipped_.exclude_from(tx.inputs);
         std::visit(
             [&](const auto& method) { step(method, tx); },
@@ -156,7 +146,6 @@ LeaseClaims::Rows LeaseClaims::lease(
         return db::Results();
     };
     queue_.transact(filter.shard, claim_limits, work);
-    mark_uncounted_attempts(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
     return rows;
@@ -375,8 +364,6 @@ void LeaseClaims::load_contents(const Plan::SelectUpdateRead& method, Rows& rows
         if (found == contents.end()) return true;
         Content& content = found->second;
         content.lease_expired = row.content.lease_expired;
-        content.attempt_uncounted = row.content.attempt_uncounted;
-        if (content.attempt_uncounted) content.attempt = row.content.attempt;
         row.content = std::move(content);
         return false;
     });
@@ -424,7 +411,7 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
     bool rejected = false;
     try {
         rows = queue_.gate->run([&] {
-            return lease(filter, request.suspect_threshold, [&](const auto& method, auto& tx) {
+            return lease(filter, [&](const auto& method, auto& tx) {
                 share_of.clear();
                 lease_shares(method, tx, shares, share_of);
             });
@@ -485,7 +472,7 @@ ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
         const auto position = fifo_group_cursor_->position();
         const auto step = [&](const auto& method, auto& tx) { lease_heads(method, tx, n); };
         try {
-            auto rows = queue_.gate->run([&] { return lease(filter, 0, step); });
+            auto rows = queue_.gate->run([&] { return lease(filter, step); });
             const bool full = rows.size() >= n;
             return to_jobs(std::move(rows), full);
         } catch (const Error& error) {
@@ -523,8 +510,7 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
         if (request.stop.stop_requested()) return {};
         const Filter filter = narrowed(request.filter);
         Scan scan(cursor_, filter);
-        auto rows =
-            queue_.gate->run([&] { return lease_claimable(scan, request.suspect_threshold, n); });
+        auto rows = queue_.gate->run([&] { return lease_claimable(scan, n); });
         const bool full = rows.size() >= n;
         scan.finish(rows.empty() ? Cursor() : position_of(rows.back()), full);
         lock.unlock();
@@ -535,13 +521,12 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
 
 // Leases up to `n` rows. If the database rejects the update of one, or seems to ignore it, sets `n` to
 // 1 and skips rows until one can be leased. In a FIFO group, the row's error is thrown instead.
-LeaseClaims::Rows LeaseClaims::lease_claimable(
-    const Scan& scan, int suspect_threshold, std::size_t& n) {
+LeaseClaims::Rows LeaseClaims::lease_claimable(const Scan& scan, std::size_t& n) {
     std::optional<Error> rejection;
     const auto try_lease = [&]() -> Rows {
         try {
             rejection.reset();
-            return lease(scan.filter(), suspect_threshold, [&](const auto& method, auto& tx) {
+            return lease(scan.filter(), [&](const auto& method, auto& tx) {
                 lease_due(method, tx, scan.after(), n);
             });
         } catch (const Error& error) {

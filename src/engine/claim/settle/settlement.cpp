@@ -59,7 +59,6 @@ SettlementCalls settlement_calls(
     inputs.failure = settlement.failure.get();
     // If the claim took over an expired lease, a release restores one, as evidence of the crash.
     if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
-    inputs.refunds_attempt = !content.attempt_uncounted;
     if (token) inputs.token = *token;
     SettlementCalls calls;
     for (const auto& statement : statements_for(queue, settlement)) {

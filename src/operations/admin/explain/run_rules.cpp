@@ -16,7 +16,7 @@ namespace {
 
 using RunRefs = std::vector<const RunRecord*>;
 
-// Two crashes can hit a bystander. From its third attempt on, a suspect runs alone; see PoisonPolicy.
+// Two crashes can hit a bystander.
 constexpr std::size_t repeated_crashes = 3;
 // A rolling deployment can pass a job to an old process more than once.
 constexpr std::size_t repeated_interruptions = 5;
@@ -250,7 +250,7 @@ std::optional<Finding> RunRules::judge_job(const Runs& runs) const {
                  {"workers", comma_list(workers)}}),
             fix};
     };
-    // A suspect also runs alone on its last attempt.
+    // A job that has died cannot crash a third time, and ran beside no other suspect on its last attempt.
     const bool is_dead = by_outcome.contains(dead);
     const bool died_of_crash = is_dead && !by_outcome[dead].front()->run_time;
     if (by_outcome[crashed].size() >= (died_of_crash ? 2 : repeated_crashes))

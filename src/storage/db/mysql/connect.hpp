@@ -31,7 +31,8 @@ public:
         Timeout(const Timeout&) = delete;
         Timeout& operator=(const Timeout&) = delete;
 
-        [[nodiscard]] bool expired() const;
+        [[nodiscard]] bool expired() const; // also true if the shutdown deadline came first
+        [[nodiscard]] Time at() const noexcept { return at_; }
 
     private:
         friend class SocketWatchdog;

@@ -419,6 +419,7 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
         throw observed(statement_error(failure));
     }
     const bool timed_out = timeout_ && timeout_->expired();
+    if (timed_out && std::chrono::steady_clock::now() >= timeout_->at()) report_abandoned();
     if (got_no_response(failure)) may_be_committed = writes_;
     close();
     throw connection_error(

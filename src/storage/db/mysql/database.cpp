@@ -1,5 +1,6 @@
 // Creates MySQL and MariaDB connections and reads the server's kind and version.
 #include "storage/db/drivers.hpp"
+#include "storage/db/mysql/cancel_sessions.hpp"
 #include "storage/db/mysql/connect.hpp"
 #include "storage/db/mysql/connection.hpp"
 #include "storage/db/mysql/host_check.hpp"
@@ -25,7 +26,7 @@ public:
         shared_.statement_timeout = options.statement_timeout;
         if (url_.hosts.size() > 1) select_hosts();
     }
-    ~MysqlServerDatabase() override { close(); }
+    ~MysqlServerDatabase() override { shut_down(); }
 
     Kind kind() const noexcept override { return url_.kind; }
     std::string name() const override { return shared_.name; }
@@ -43,6 +44,10 @@ public:
     }
 
 private:
+    AbandonedSessions::Names cancel(
+        Connection& connection, const AbandonedSessions::Names& sessions) override {
+        return cancel_mysql_sessions(connection, sessions, connect_timeout_);
+    }
     void select_hosts();
     [[nodiscard]] MysqlHandle connect_to(const HostRoute& route);
     void record_cluster(ClusterKind found) noexcept;
@@ -89,13 +94,15 @@ ConnectedSession MysqlServerDatabase::connect() {
     server.major = static_cast<int>(number / 10'000);
     server.minor = static_cast<int>(number / 100 % 100);
     server.version = mysql_get_server_info(handle.get());
+    const unsigned long session_id = mysql_thread_id(handle.get());
     auto connection = std::make_unique<MysqlConnection>(std::move(handle), shared_);
+    auto session_name = name_mysql_session(*connection, session_id, connect_timeout_);
     const auto found = detect_cluster(*connection, server.version, shared_.name);
     record_cluster(found);
     if (found == ClusterKind::galera) connection->send_one_at_a_time();
     enable_causal_reads(*connection, found);
     if (hooks_.on_connect) connection->set_up(hooks_.on_connect);
-    return {std::move(connection), std::move(server)};
+    return {std::move(connection), std::move(server), std::move(session_name)};
 }
 
 } // namespace

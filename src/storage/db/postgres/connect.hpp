@@ -38,6 +38,7 @@ struct PgShared {
     [[nodiscard]] std::string rewrite(const std::string& sql) const {
         return dialect ? dialect->statement(sql) : sql;
     }
+    [[nodiscard]] bool commits_asynchronously() const noexcept { return !dialect && !has_citus; }
     [[nodiscard]] bool pools_transactions() const noexcept {
         return pool_mode == PoolMode::transaction;
     }

@@ -269,7 +269,7 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     if (implicit_transaction && lock_timeout != 0) // SET LOCAL would cause a warning here
         sent.pipeline.execute(
             fmt::format("VALUES (set_config('lock_timeout', '{}', true))", lock_timeout).c_str());
-    if (run.frame.commit && frame.limits.may_be_lost && !shared_.dialect && !shared_.has_citus)
+    if (run.frame.commit && frame.limits.may_be_lost && shared_.commits_asynchronously())
         sent.pipeline.execute(
             implicit_transaction ? "VALUES (set_config('synchronous_commit', 'off', true))"
                                  : "SET LOCAL synchronous_commit = off");
@@ -411,6 +411,7 @@ void PostgresConnection::fail_connection(const PipelineOutcome& outcome, const S
         throw connection_error("a data node of " + shared_.url.name(), "failed", details);
     if (outcome.status != PipelineStatus::timed_out)
         throw connection_error(shared_.url.name(), "was lost", details);
+    report_abandoned();
     details.cause = ErrorCause::timeout;
     const auto elapsed = std::chrono::steady_clock::now() - sent.deadline.since;
     const auto waited =

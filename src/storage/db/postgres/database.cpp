@@ -1,6 +1,7 @@
 // Creates PostgreSQL connections and reads the server's version and capabilities.
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/drivers.hpp"
+#include "storage/db/postgres/cancel_sessions.hpp"
 #include "storage/db/postgres/connect.hpp"
 #include "storage/db/postgres/connection.hpp"
 #include "storage/db/postgres/lock_monitor.hpp"
@@ -42,7 +43,7 @@ public:
               .hooks = options.hooks} {
         if (shared_.url.seeks_primary()) select_hosts();
     }
-    ~PostgresServerDatabase() override { close(); }
+    ~PostgresServerDatabase() override { shut_down(); }
 
     Kind kind() const noexcept override { return Kind::postgres; }
     std::string name() const override { return shared_.url.name(); }
@@ -56,6 +57,13 @@ public:
     }
 
 private:
+    AbandonedSessions::Names cancel(
+        Connection& connection, const AbandonedSessions::Names& sessions) override {
+        return cancel_postgres_sessions(connection, shared_, sessions, connect_timeout_);
+    }
+    bool commits_asynchronously() const noexcept override {
+        return shared_.commits_asynchronously();
+    }
     void select_hosts();
 
     std::chrono::milliseconds connect_timeout_;
@@ -90,6 +98,7 @@ Server::Transport transport_of(PGconn* connection) {
 
 ConnectedSession PostgresServerDatabase::connect() {
     auto handle = connect_postgres(shared_, connect_timeout_);
+    auto session_name = name_postgres_session(handle.get(), shared_, connect_timeout_);
     Server server;
     server.kind = Kind::postgres;
     const int number = PQserverVersion(handle.get());
@@ -105,7 +114,7 @@ ConnectedSession PostgresServerDatabase::connect() {
     }
     auto connection = std::make_unique<PostgresConnection>(std::move(handle), shared_);
     if (shared_.hooks.on_connect) connection->set_up(shared_.hooks.on_connect);
-    return {std::move(connection), std::move(server)};
+    return {std::move(connection), std::move(server), std::move(session_name)};
 }
 
 } // namespace

@@ -80,6 +80,35 @@ Sql has_pending_status(const TableSql& t) {
     return t.column(Role::status) + " BETWEEN " + pending + " AND " + pending;
 }
 
+// The job's next attempt is one of the last `count` that its kind allows. Leaves out the kinds whose limit is
+// below `min_limit`, and is empty if no kind with a limit remains. "+ 0" converts SQLite's text to a number.
+Sql is_among_last_attempts(const TableSql& t, int count, int min_limit) {
+    const auto& limits = t.table.attempt_limits();
+    std::vector<Sql> alternatives;
+    for (const int limit : limits.all()) {
+        if (limit < min_limit || limit == AttemptLimits::unlimited) continue;
+        const bool is_common = limit == limits.common;
+        std::vector<std::string> kinds; // for the common limit, those that do not have it
+        for (const auto& [kind, own] : limits.by_kind) {
+            if (is_common || own == limit) kinds.push_back(kind);
+        }
+        alternatives.push_back(conjunction(
+            {t.attempt_number() + " + 0 BETWEEN " + std::to_string(limit - count + 1) + " AND " +
+                 std::to_string(limit),
+             is_common && !kinds.empty() ? "NOT " + has_kind(t, kinds) : has_kind(t, kinds)}));
+    }
+    return alternatives.empty() ? Sql() : "(" + separated(alternatives, " OR ") + ")";
+}
+
+// Must agree with ScheduledJob::is_suspect().
+Sql is_no_skipped_suspect(const TableSql& t) {
+    if (!t.table.has_crash_marker()) return {};
+    const Sql has_few_attempts = is_among_last_attempts(t, suspect_attempts, 1);
+    if (has_few_attempts.empty()) return {};
+    return "NOT (" + t.column(Role::locked_until) + " IS NOT NULL AND " +
+           Parameter::skips_suspects + " = 1 AND " + has_few_attempts + ")";
+}
+
 } // namespace
 
 Sql in_queue(const TableSql& t, std::string_view group) {
@@ -205,11 +234,10 @@ Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
-    if (!t.table.excludes_keys()) return is_due(t, time, extra);
+    Sql due = conjunction({is_due(t, time, extra), is_no_skipped_suspect(t)});
+    if (!t.table.excludes_keys()) return due;
     const std::string key = t.as_text(t.column(Role::partition_key));
-    return conjunction(
-        {not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys),
-         is_due(t, time, extra)});
+    return conjunction({not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys), due});
 }
 
 Sql is_not_held(const TableSql& t) {
@@ -219,12 +247,8 @@ Sql is_not_held(const TableSql& t) {
 }
 
 Sql is_not_last_attempt(const TableSql& t) {
-    std::vector<Sql> conditions;
-    for (const int limit : t.table.attempt_limits()) {
-        if (limit > 1 && t.has(Role::attempt))
-            conditions.emplace_back(t.attempt_number() + " <> " + std::to_string(limit));
-    }
-    return conjunction(conditions);
+    const Sql is_last = t.has(Role::attempt) ? is_among_last_attempts(t, 1, 2) : Sql();
+    return is_last.empty() ? is_last : "NOT " + is_last;
 }
 
 } // namespace rowq::detail::sql

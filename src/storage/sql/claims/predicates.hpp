@@ -55,7 +55,7 @@ struct OrderedScan {
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});
 // Rechecks a row that met is_due(). Omits the excluded ids, because the id cannot have changed.
 [[nodiscard]] Sql is_still_due(const TableSql& t, DueTime time = DueTime::past_or_null);
-// Like is_due(), and the row's partition key is not excluded.
+// Like is_due(), and the claim excludes neither the row's partition key nor the row as a suspect.
 [[nodiscard]] Sql is_claimable(
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});
 

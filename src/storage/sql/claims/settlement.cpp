@@ -153,13 +153,12 @@ MovedColumns moved_columns(const TableSql& t) {
 }
 
 // With row locks, the settlement counts the attempt. With other strategies the claim has done so,
-// and a release subtracts Parameter::attempt_refund, which may be 0.
+// and a release refunds it.
 SettlementPlan settlement_plan(const TableSql& t) {
     const bool counts = t.has(Role::attempt) && t.uses(ClaimStrategy::row_lock);
-    const bool refunds = t.has(Role::attempt) && !counts;
-    const auto refund = [&](const Sql& amount) {
-        return refunds ? t.equals(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
-    };
+    const Sql refund = t.table.claims_count_attempts()
+                           ? t.equals(Role::attempt, t.column(Role::attempt) + " - 1")
+                           : Sql();
     const Sql started =
         t.uses(ClaimStrategy::lease)
             ? Sql()
@@ -176,11 +175,10 @@ SettlementPlan settlement_plan(const TableSql& t) {
                                   : remove};
     plan.retry = update_steps(t, {end_attempt});
     plan.retry_after = update_steps(t, {delay, end_attempt});
-    plan.release = update_steps(
-        t, {clear_lease(t, t.lease_time(Parameter::released_lease)),
-            refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
+    plan.release =
+        update_steps(t, {clear_lease(t, t.lease_time(Parameter::released_lease)), refund});
     plan.release_later = t.has(Role::due_at)
-                             ? update_steps(t, {delay, refund("1"), clear_lease(t), set_failure(t)})
+                             ? update_steps(t, {delay, refund, clear_lease(t), set_failure(t)})
                              : plan.release;
     if (t.dead_letter.empty()) {
         if (t.table.has_dead_state())

@@ -24,7 +24,7 @@ Sql holds_fifo_group(const TableSql& t) {
 ResultColumns locked_columns(const TableSql& t) {
     const ResultColumns only_id{{t.id, Output::id}};
     auto columns = t.with_sort_key(t.uses(ClaimStrategy::lease) ? only_id : t.job_columns());
-    if (t.table.has_crash_marker()) columns.push_back(t.crashed_attempt());
+    if (t.table.has_crash_marker()) columns.push_back(t.lease_expired());
     return columns;
 }
 

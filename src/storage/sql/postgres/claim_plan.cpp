@@ -318,8 +318,8 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
     auto columns = t.with_sort_key(t.job_columns(true, true));
     std::string selected = t.id + " AS rowq_id";
     if (t.table.has_crash_marker()) {
-        selected += ", " + t.crashed_attempt().expression + " AS rowq_crashed";
-        columns.push_back({"rowq_crashed", Output::crashed_attempt});
+        selected += ", " + t.lease_expired().expression + " AS rowq_expired";
+        columns.push_back({"rowq_expired", Output::lease_expired});
     }
     const auto job = aliased(columns, &ResultColumn::expression, 'c');
     const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');

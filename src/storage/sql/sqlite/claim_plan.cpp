@@ -20,7 +20,7 @@ ResultColumns candidate_columns(const TableSql& t) {
     if (t.table.all_fifo_groups() && t.uses(ClaimStrategy::row_lock))
         columns.push_back(t.group_column());
     columns = t.with_sort_key(columns);
-    if (t.table.has_crash_marker()) columns.push_back(t.crashed_attempt());
+    if (t.table.has_crash_marker()) columns.push_back(t.lease_expired());
     return columns;
 }
 

@@ -1,0 +1,83 @@
+#include "engine/broker/repeated_errors.hpp"
+
+#include "engine/control/shared_state.hpp"
+
+#include <fmt/format.h>
+
+#include <new>
+#include <utility>
+
+namespace rowq::detail::broker {
+
+namespace {
+
+// A refused login is no part of an outage, because it needs another remedy.
+std::string series_of(const Error& error) {
+    const bool is_refused_login = error.code() == ErrorCode::connect && !error.retryable();
+    if (control::is_outage(error) && !is_refused_login) return {};
+    if (is_refused_login) return error.text() + error.sqlstate();
+    return error.table() + error.text() + error.server_text();
+}
+
+bool shows_committed_write(const Event& event) noexcept {
+    return event.kind == Event::Kind::settled || event.kind == Event::Kind::renewed;
+}
+
+} // namespace
+
+bool RepeatedErrors::is_relevant(const Event& event) const noexcept {
+    if (event.kind == Event::Kind::error) return event.error != nullptr && event.job_id == nullptr;
+    return in_outage_ && (event.kind == Event::Kind::reconnected || shows_committed_write(event));
+}
+
+void RepeatedErrors::on(const Event& event) noexcept {
+    if (is_relevant(event)) return on(event, Time::clock::now());
+    next_->on(event);
+}
+
+void RepeatedErrors::on(const Event& event, Time now) noexcept try {
+    if (!is_relevant(event)) return next_->on(event);
+    if (event.kind == Event::Kind::error) return next_->on(marked(event, now));
+    if (event.kind == Event::Kind::reconnected) {
+        static_cast<void>(end_outage({}, now));
+    } else if (const auto outage = end_outage(recovered_after, now)) {
+        const auto text = fmt::format(
+            "the database accepts writes again, after {:.1f} s of errors",
+            std::chrono::duration<double>(outage->last - outage->first).count());
+        next_->on({.kind = Event::Kind::reconnected, .text = text});
+    }
+    next_->on(event);
+} catch (const std::bad_alloc&) {
+    next_->on(event);
+}
+
+Event RepeatedErrors::marked(Event error, Time now) {
+    const auto key = series_of(*error.error);
+    const std::lock_guard lock(mutex_);
+    const auto is_over = [&](const Series& one) { return now - one.last >= forgotten_after; };
+    std::erase_if(series_, [&](const auto& one) { return is_over(one.second); });
+    const auto [found, is_new] = series_.try_emplace(key, Series{now, now, now});
+    in_outage_ = series_.contains("");
+    Series& series = found->second;
+    series.last = now;
+    error.is_repeat = !is_new && now - series.reported < reminder_interval;
+    if (error.is_repeat) {
+        ++series.repeats;
+    } else {
+        series.reported = now;
+        error.count = std::exchange(series.repeats, 0);
+    }
+    return error;
+}
+
+std::optional<RepeatedErrors::Series> RepeatedErrors::end_outage(Time::duration quiet, Time now) {
+    const std::lock_guard lock(mutex_);
+    const auto found = series_.find("");
+    if (found == series_.end() || (quiet.count() > 0 && now - found->second.last < quiet))
+        return std::nullopt;
+    const Series outage = series_.extract(found).mapped();
+    in_outage_ = false;
+    return outage.last > outage.first ? std::optional(outage) : std::nullopt;
+}
+
+} // namespace rowq::detail::broker

@@ -85,8 +85,8 @@ double rate(Server server, const std::string& handler, std::size_t workers, long
     const std::string program = chosen != nullptr ? chosen : rowq_program();
     const auto rowq = [&](const std::string& before, const std::string& arguments) {
         output_of(fmt::format(
-            "{} no_proxy='*' '{}' -q --db '{}' {} && echo done", before, program, url_of(*database),
-            arguments));
+            "{} no_proxy='*' '{}' --quiet --db '{}' {} && echo done", before, program,
+            url_of(*database), arguments));
     };
     rowq("", "init");
     rowq(fmt::format("seq {} |", rows), "push --lines");

@@ -136,7 +136,7 @@ int run(int argc, char** argv) {
            "--config", globals.config, "A TOML file with the database, tables and subscriptions")
         ->envname("ROWQ_CONFIG");
     app.add_flag("--json", globals.json, "Print one JSON object per line on standard output");
-    app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
+    app.add_flag("--quiet", globals.quiet, "Print only errors");
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_option_flags(app, {rowq::Option::Scope::connection}, globals.connection);
     add_commands(app, globals);
@@ -159,6 +159,11 @@ int run(int argc, char** argv) {
     } catch (const CLI::RuntimeError& reported) { // the command has printed the reason
         return reported.get_exit_code();
     } catch (const CLI::ParseError& error) {
+        // Other job queues use -q for the queue's name, and many programs use it for "quiet".
+        if (std::ranges::any_of(
+                app.remaining(true), [](const auto& one) { return one.starts_with("-q"); }))
+            throw rowq::cli::UsageError(
+                "there is no option -q: write --queue NAME to choose a queue, or --quiet");
         const auto unknown = app.remaining();
         if (app.get_subcommands().empty() && !unknown.empty() && !unknown.front().starts_with('-'))
             throw rowq::cli::UsageError(fmt::format(

@@ -5,9 +5,9 @@ cat >send.sh <<'SCRIPT'
 if [ "$(cat)" = nobody ]; then echo 'no such address' >&2; else echo 'mail server down' >&2; fi
 exit 1
 SCRIPT
-rowq init -q
-for to in ada bob nobody; do rowq push -q --queue mail "$to"; done
-rowq work -q --queue mail --max-attempts 1 --drain --exec 'sh send.sh'
+rowq init --quiet
+for to in ada bob nobody; do rowq push --quiet --queue mail "$to"; done
+rowq work --quiet --queue mail --max-attempts 1 --drain --exec 'sh send.sh'
 
 # begin: operate
 rowq ls --state dead --payload

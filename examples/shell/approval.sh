@@ -20,9 +20,9 @@ SCRIPT
 chmod +x mail-manager transfer pay.sh
 export ROWQ_DB=sqlite:example.db TIME_TO_OBJECT=100ms
 
-rowq init -q
+rowq init --quiet
 train=$(rowq push --queue expenses --result train)
-rowq work -q --queue expenses --exec ./pay.sh --poll-interval 50ms &
+rowq work --quiet --queue expenses --exec ./pay.sh --poll-interval 50ms &
 worker=$!
 trap 'kill $worker; wait $worker' EXIT
 until [ -n "$(rowq ls --state waiting --json)" ]; do

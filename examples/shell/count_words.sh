@@ -14,10 +14,10 @@ rowq job parents | awk '{ n[$1] += $2 } END { for (word in n) print word, n[word
 SH
 # end: group
 
-rowq init -q
+rowq init --quiet
 # begin: group
 split --number=l/8 -d book.txt part.
-printf '%s\n' part.* | rowq push -q --lines --kind count --job-group book
+printf '%s\n' part.* | rowq push --quiet --lines --kind count --job-group book
 total=$(rowq push --kind join --after-job-group book --result '')
 rowq job-group close book
 # end: group

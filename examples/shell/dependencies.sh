@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A job waits for two parents, and reads their results. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 
 # begin: after
 cat >encode.sh <<'SH'

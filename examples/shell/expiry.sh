@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A login code that comes too late is not sent. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: expire
 code=$(rowq push --expires 1s 'your login code is 1234')
 rowq push --expires 24h 'your invoice is ready'

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Timeouts, snoozing, and running one particular job. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 echo 'exec sleep 600' >export.sh                               # never ends
 echo '! mkdir limited 2>/dev/null && touch synced' >call_api.sh # is rate limited once
 
-rowq push -q --queue exports orders
+rowq push --quiet --queue exports orders
 # begin: timeout
 rowq work --queue exports --exec 'sh export.sh' --timeout 200ms --max-attempts 1 --drain
 # end: timeout
 [ "$(rowq ls --state dead --search 'timed out after 200 ms' --json | wc -l)" = 1 ]
 
-rowq push -q --queue syncs contacts
+rowq push --quiet --queue syncs contacts
 # begin: snooze
 cat >sync.sh <<'END'
 if ! sh call_api.sh; then
@@ -23,7 +23,7 @@ rowq work --queue syncs --exec 'sh sync.sh' --max-attempts 1 --poll-interval 20m
 # end: snooze
 [ -e synced ]
 
-rowq push -q --queue reports daily
+rowq push --quiet --queue reports daily
 # begin: run
 yearly=$(rowq push --queue reports --delay 24h yearly)
 rowq work --id "$yearly" --nowait --exec 'cat >>seen.txt'

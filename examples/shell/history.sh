@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Finds out whether an email was sent, and sends it again. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: find
 id=$(rowq push --kind email 'ada@example.org')
-rowq work -q --drain --exec 'echo "sent to $(cat): 250 OK"'
+rowq work --quiet --drain --exec 'echo "sent to $(cat): 250 OK"'
 
 rowq history --search ada@example.org --since yesterday --logs | tee answer.txt
 # end: find

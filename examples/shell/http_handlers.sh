@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Posts a job to an endpoint that is down at first. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: post
 echo "whsec_$(openssl rand -base64 32)" >secret # the endpoint needs it too
 # end: post

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs two kinds of jobs from one queue, and leaves an unknown kind alone. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: kinds
 cat >rowq.toml <<'END'
 [[subscription]]

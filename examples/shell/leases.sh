@@ -3,11 +3,11 @@
 # Needs rowq on the PATH.
 set -euo pipefail
 export ROWQ_DB=sqlite:example.db
-rowq init -q
+rowq init --quiet
 printf '#!/bin/sh\ncat >pages.txt\n' >export-report
 chmod +x export-report
 
-rowq push -q --queue exports 3
+rowq push --quiet --queue exports 3
 # begin: export
 rowq work --queue exports --exec ./export-report --lease 10s --drain
 # end: export

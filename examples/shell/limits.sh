@@ -3,7 +3,7 @@
 # Needs rowq on the PATH.
 set -euo pipefail
 export ROWQ_DB=sqlite:example.db
-rowq init -q
+rowq init --quiet
 cat >send-mail <<'SCRIPT'
 #!/bin/sh
 echo start >>events.txt
@@ -11,7 +11,7 @@ sleep 0.1
 echo end >>events.txt
 SCRIPT
 chmod +x send-mail
-seq 6 | rowq push -q --queue mail --lines
+seq 6 | rowq push --quiet --queue mail --lines
 
 # begin: limit
 rowq limit --queue mail --concurrency 2 --rate 50/s

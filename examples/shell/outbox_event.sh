@@ -7,6 +7,6 @@ rowq push --table outbox --queue orders --kind paid --partition-key order-17 '{"
 # end: push
 
 # A command stands in for the relay, which needs a message broker.
-rowq work -q --table outbox --queue orders --drain \
+rowq work --quiet --table outbox --queue orders --drain \
     --exec 'echo "$ROWQ_KIND $ROWQ_PARTITION_KEY $(cat)" >>published.txt'
 [ "$(cat published.txt)" = 'paid order-17 {"total": 12}' ]

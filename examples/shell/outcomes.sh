@@ -5,8 +5,8 @@ cat >deliver.sh <<'SH'
 echo "$1" >>tries.txt
 [ -e server-is-up ] || { echo 'mail server unavailable' >&2; exit 1; }
 SH
-rowq init -q
-printf '%s\n' ada@example.org nobody | rowq push -q --lines
+rowq init --quiet
+printf '%s\n' ada@example.org nobody | rowq push --quiet --lines
 
 # begin: handler
 cat >send.sh <<'SH'
@@ -27,6 +27,6 @@ rowq ls --state dead                 # with each job's last error
 rowq show 1                          # one job's columns and failure history
 rowq redrive --search unavailable    # only the jobs with this text in their error
 # end: redrive
-rowq work -q --exec 'sh send.sh' --drain
+rowq work --quiet --exec 'sh send.sh' --drain
 [ "$(wc -l <tries.txt)" = 4 ]
 [ "$(rowq ls --state dead --json | wc -l)" = 1 ]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A command's output is its job's result. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 
 # begin: result
 rowq work --exec 'wc -w' &

@@ -29,9 +29,9 @@ echo shipped
 # end: saga
 SH
 
-rowq init -q
-printf '%s\n' fine 'no charge' 'no ship' | rowq push -q --lines
-rowq work -q --exec 'sh fulfil.sh' --workers 3 --poll-interval 50ms --max-attempts 1 --drain
+rowq init --quiet
+printf '%s\n' fine 'no charge' 'no ship' | rowq push --quiet --lines
+rowq work --quiet --exec 'sh fulfil.sh' --workers 3 --poll-interval 50ms --max-attempts 1 --drain
 
 [ "$(cat fine.calls)" = 'reserve charge ship ' ]
 [ "$(cat 'no charge.calls')" = 'reserve charge release ' ]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Enqueues a job every second and another every night. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: add
 rowq schedule add nightly --cron '30 2 * * *' --time-zone Europe/Berlin report
 rowq schedule add sync --every 1s --overlap skip inbox

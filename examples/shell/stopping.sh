@@ -2,8 +2,8 @@
 # A command that outlasts the grace period is ended, and its job uses no attempt. Needs rowq on the PATH.
 set -euo pipefail
 echo 'touch started; exec sleep 600' >export.sh
-rowq init -q
-rowq push -q yearly
+rowq init --quiet
+rowq push --quiet yearly
 
 # begin: stop
 rowq work --exec 'sh export.sh' --grace 500ms &

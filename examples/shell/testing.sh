@@ -3,7 +3,7 @@
 set -euo pipefail
 # begin: test
 # The code under test: new users get a reminder one day later.
-echo 'rowq push -q --queue reminder --delay 24h' >welcome.sh # passes its input on
+echo 'rowq push --quiet --queue reminder --delay 24h' >welcome.sh # passes its input on
 echo 'cat >>reminded.txt' >remind.sh
 
 export ROWQ_DB=sqlite:$PWD/test.db

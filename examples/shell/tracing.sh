@@ -2,7 +2,7 @@
 # A W3C trace context travels from a request to its job, and on to a follow-up job.
 # Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 
 # begin: pass-on
 # Usually the `traceparent` header of the request that is being served.
@@ -15,7 +15,7 @@ case $(cat) in
     receipt) echo "$TRACEPARENT" >receipt_trace.txt ;;
 esac
 SCRIPT
-rowq work -q --drain --exec 'sh handle.sh'
+rowq work --quiet --drain --exec 'sh handle.sh'
 # end: pass-on
 
 grep -q 0af7651916cd43dd8448eb211c80319c receipt_trace.txt

@@ -3,7 +3,7 @@
 # Needs rowq on the PATH.
 set -euo pipefail
 export ROWQ_DB=sqlite:example.db
-rowq init -q
+rowq init --quiet
 
 {
     # begin: duplicate
@@ -18,14 +18,14 @@ for text in H Hel Hello; do
     rowq push "$text" --queue index --unique-key page-7 --on-conflict replace --delay 10s
 done
 # end: debounce
-rowq retry -q --queue index --state scheduled # skips the delay
-rowq work -q --queue index --drain --exec 'cat >>indexed.txt'
+rowq retry --quiet --queue index --state scheduled # skips the delay
+rowq work --quiet --queue index --drain --exec 'cat >>indexed.txt'
 [ "$(cat indexed.txt)" = Hello ]
 
 for _ in 1 2; do
     # begin: window
     rowq push 'digest for ada' --queue mail --unique-key digest-ada --unique-window 1d
     # end: window
-    rowq work -q --queue mail --drain --exec '(cat; echo) >>sent.txt'
+    rowq work --quiet --queue mail --drain --exec '(cat; echo) >>sent.txt'
 done
 [ "$(cat sent.txt)" = $'invoice 42\ndigest for ada' ] # the window outlasts its job

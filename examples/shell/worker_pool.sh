@@ -2,10 +2,10 @@
 # One pool of workers serves three queues, by priority and by weight. Needs rowq on the PATH.
 set -euo pipefail
 echo 'printf %.1s "$ROWQ_QUEUE" >>order.txt' >run.sh
-rowq init -q
-seq 2 | rowq push -q --lines --queue reports
-seq 4 | rowq push -q --lines --queue emails
-seq 2 | rowq push -q --lines --queue urgent
+rowq init --quiet
+seq 2 | rowq push --quiet --lines --queue reports
+seq 4 | rowq push --quiet --lines --queue emails
+seq 2 | rowq push --quiet --lines --queue urgent
 
 SECONDS=0
 # begin: pool

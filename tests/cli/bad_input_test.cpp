@@ -19,7 +19,7 @@ protected:
     void SetUp() override {
         ROWQ_SKIP_IF(missing(GetParam()));
         database_ = make_database(GetParam());
-        ASSERT_EQ(run("rowq init && rowq push -q kept").status, 0);
+        ASSERT_EQ(run("rowq init && rowq push --quiet kept").status, 0);
     }
     void TearDown() override {
         if (!database_) return;
@@ -52,6 +52,13 @@ private:
 INSTANTIATE_TEST_SUITE_P(Servers, BadInput, testing::ValuesIn(all_servers()), [](const auto& each) {
     return std::string(to_string(each.param));
 });
+
+TEST_P(BadInput, the_short_flag_that_other_queues_use_for_a_queue) {
+    for (const std::string command :
+         {"push -q emails", "-q push emails", "push -qemails", "push -vq emails", "work -q emails",
+          "schedule add nightly --cron @daily -q emails"})
+        refused("echo JOB | rowq " + command, 2, "write --queue NAME");
+}
 
 TEST_P(BadInput, connection_urls) {
     for (const std::string command :
@@ -240,7 +247,7 @@ TEST_P(BadInput, options_with_empty_values) {
     }
     refused("rowq push --queue= hello", 2, "--queue=");
     refused("rowq push --queue g --header=", 2, "--header=");
-    EXPECT_EQ(run("rowq push -q --queue g --header a= -- --b=").status, 0);
+    EXPECT_EQ(run("rowq push --quiet --queue g --header a= -- --b=").status, 0);
     rows_ = 2;
 }
 
@@ -253,7 +260,8 @@ TEST_P(BadInput, standard_output_that_cannot_be_written) {
 }
 
 TEST_P(BadInput, worker_stops_when_events_cannot_be_written) {
-    ASSERT_EQ(run("rowq push -q --queue events a; rowq push -q --queue events b").status, 0);
+    ASSERT_EQ(
+        run("rowq push --quiet --queue events a; rowq push --quiet --queue events b").status, 0);
     rows_ = 3;
     const auto ended = run("rowq work --json --queue events --exec 'exit 75' >/dev/full");
     EXPECT_EQ(ended.status, 1) << ended.err;
@@ -279,7 +287,7 @@ TEST(FullDisk, fails_the_push_and_keeps_existing_jobs) {
     const auto run = [&](const std::string& command_line) {
         return Program(command_line, environment, outside.path().string()).wait();
     };
-    ASSERT_EQ(run("rowq init && rowq push -q first").status, 0);
+    ASSERT_EQ(run("rowq init && rowq push --quiet first").status, 0);
     const auto push = run("head -c 2000000 /dev/zero | tr '\\0' x | rowq push");
     EXPECT_EQ(push.status, 1) << push.err;
     EXPECT_TRUE(push.err.starts_with("rowq: publishing failed: disk full")) << push.err;

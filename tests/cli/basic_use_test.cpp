@@ -189,7 +189,7 @@ TEST_P(CliTest, ls_reads_a_separate_dead_letter_table) {
 }
 
 TEST_P(CliTest, events_are_json_lines_whatever_the_commands_write) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto work = run(this->work("--drain --json --exec 'echo noise'"));
     EXPECT_EQ(work.status, 0) << work.err;
     std::istringstream out(work.out);
@@ -200,7 +200,7 @@ TEST_P(CliTest, events_are_json_lines_whatever_the_commands_write) {
 }
 
 TEST_P(CliTest, a_stop_lets_commands_finish_and_leaves_the_rest) {
-    static_cast<void>(run("printf '1\\n2\\n3\\n' | rowq push -q --lines"));
+    static_cast<void>(run("printf '1\\n2\\n3\\n' | rowq push --quiet --lines"));
     const auto worker = start(
         "exec " +
         work(
@@ -217,7 +217,7 @@ TEST_P(CliTest, a_stop_lets_commands_finish_and_leaves_the_rest) {
 }
 
 TEST_P(CliTest, commands_that_outlast_the_grace_period_are_ended_and_their_rows_return) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto worker =
         start("exec " + work("--grace 100ms --exec 'echo $$ >>seen; exec sleep 1000'"));
     ASSERT_TRUE(eventually_says("seen", 1));
@@ -231,7 +231,7 @@ TEST_P(CliTest, commands_that_outlast_the_grace_period_are_ended_and_their_rows_
 }
 
 TEST_P(CliTest, a_time_out_ends_a_command_and_all_it_started) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto work = run(this->work(
         "--drain --timeout 2s --max-attempts 1 --dead-letter failed --exec 'sleep 1000 & echo $! >seen; "
         "trap : TERM; wait'"));
@@ -242,7 +242,7 @@ TEST_P(CliTest, a_time_out_ends_a_command_and_all_it_started) {
 }
 
 TEST_P(CliTest, commands_end_with_a_killed_worker) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto worker =
         start("exec " + work("--exec 'sleep 1000 & echo $! >>seen; echo $$ >>seen; wait'"));
     ASSERT_TRUE(eventually_says("seen", 2));
@@ -254,12 +254,12 @@ TEST_P(CliTest, commands_end_with_a_killed_worker) {
 
 // coreutils' timeout makes a process group of its own.
 TEST_P(CliTest, commands_that_made_process_groups_end_like_all_others) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const std::string command = "timeout 1000 sh -c \"echo \\$\\$ >>seen; sleep 1000\"; true";
     const auto limited = run(this->work(
         "--drain --timeout 2s --max-attempts 1 --dead-letter failed --exec '" + command + "'"));
     EXPECT_NE(limited.err.find("timed out after 2000 ms"), std::string::npos) << limited.err;
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto worker = start("exec " + work("--exec '" + command + "'"));
     ASSERT_TRUE(eventually_says("seen", 2));
     worker->signal(SIGKILL);
@@ -268,7 +268,7 @@ TEST_P(CliTest, commands_that_made_process_groups_end_like_all_others) {
 }
 
 TEST_P(CliTest, a_standard_error_that_cannot_be_written_stops_nothing) {
-    static_cast<void>(run("printf '1\\n2\\n' | rowq push -q --lines"));
+    static_cast<void>(run("printf '1\\n2\\n' | rowq push --quiet --lines"));
     EXPECT_EQ(run(work("--drain --exec 'echo drop >$ROWQ_OUTCOME' 2>/dev/full")).status, 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
     EXPECT_EQ(run(work("--drain --exec true 2>&-")).status, 0);
@@ -277,7 +277,7 @@ TEST_P(CliTest, a_standard_error_that_cannot_be_written_stops_nothing) {
 }
 
 TEST_P(CliTest, control_characters_in_names_are_not_printed) {
-    static_cast<void>(run("rowq push -q --queue \"$(printf 'a\\nforged\\033[2J')\" x"));
+    static_cast<void>(run("rowq push --quiet --queue \"$(printf 'a\\nforged\\033[2J')\" x"));
     for (const std::string command : {"rowq ls", "rowq stats"}) {
         const auto ended = run(command);
         EXPECT_EQ(std::count(ended.out.begin(), ended.out.end(), '\n'), 2) << ended.out;
@@ -327,10 +327,11 @@ TEST_P(CliTest, init_is_idempotent_and_safe_to_run_concurrently) {
 }
 
 TEST_P(CliTest, large_payloads_reach_commands_whether_they_read_them_or_not) {
-    static_cast<void>(run("head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q; rowq push -q y"));
+    static_cast<void>(
+        run("head -c 3000000 /dev/zero | tr '\\0' x | rowq push --quiet; rowq push --quiet y"));
     static_cast<void>(run(work("--drain --exec 'wc -c >>seen'")));
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"3000000", "1"}));
-    static_cast<void>(run("head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q"));
+    static_cast<void>(run("head -c 3000000 /dev/zero | tr '\\0' x | rowq push --quiet"));
     EXPECT_EQ(run(work("--drain --exec true")).status, 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
@@ -345,7 +346,7 @@ TEST_P(OtherProcesses, are_notified_of_a_push_without_polling) {
         start("exec rowq work --poll-interval 1h" + key() + "--verbose --exec 'echo >>seen' 2>log");
     ASSERT_TRUE(eventually_logs("idle"));
     for (std::size_t i = 1; i <= 3; ++i) {
-        static_cast<void>(run("rowq push -q x"));
+        static_cast<void>(run("rowq push --quiet x"));
         ASSERT_TRUE(eventually_says("seen", i));
     }
 }
@@ -361,7 +362,7 @@ TEST_P(FirstProcess, reaps_orphans_and_heeds_every_signal) {
     const bool may = run("unshare --pid --fork --mount-proc true").status == 0;
     ROWQ_SKIP_IF(
         may ? std::nullopt : std::optional<std::string>("the user may not make a namespace"));
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto worker = start(
         "exec unshare --pid --fork --mount-proc --kill-child " +
         work("--grace 1h --exec '(sleep 0.1 & echo $! >orphan); "

@@ -167,7 +167,7 @@ TEST_P(BenchOnPostgres, refuses_a_table_that_logical_replicas_would_get) {
 
 TEST_P(BenchOnSqlite, never_opens_the_given_file) {
     ASSERT_EQ(run("mkdir 'a?%' && echo 'no database' > 'a?%/app.db'").status, 0);
-    const auto ended = run(brief + std::string("-q --db 'sqlite:a%3F%25/app.db?mode=rw'"));
+    const auto ended = run(brief + std::string("--quiet --db 'sqlite:a%3F%25/app.db?mode=rw'"));
     EXPECT_EQ(ended.status, 0);
     EXPECT_EQ(ended.err, "");
     EXPECT_TRUE(ended.out.starts_with("CLAIM ")) << ended.out;

@@ -97,7 +97,7 @@ TEST_P(BlockedOutput, dashboard) {
 
 TEST_P(BlockedOutput, bench) {
     const auto bench =
-        start("exec rowq bench -q --json --claim lease --jobs 1 --duration 100ms >full");
+        start("exec rowq bench --quiet --json --claim lease --jobs 1 --duration 100ms >full");
     // A signal before the report would leave nothing to print.
     const bool blocked = eventually([&] {
         std::string function;

@@ -12,7 +12,7 @@ ROWQ_EVERY_CASE(CancelCommand);
 
 // The command reports success when it is terminated, which must not count as an ack.
 TEST_P(CancelCommand, terminates_the_command_of_another_process) {
-    ASSERT_EQ(run("rowq push -q 600 && rowq push -q 0").status, 0);
+    ASSERT_EQ(run("rowq push --quiet 600 && rowq push --quiet 0").status, 0);
     const auto worker = start(
         "exec " +
         work(R"(--exec 'trap "exit 0" TERM; n=$(cat); echo $n >>seen; sleep $n & wait' 2>log)"));
@@ -28,7 +28,7 @@ TEST_P(CancelCommand, terminates_the_command_of_another_process) {
 }
 
 TEST_P(CancelCommand, terminates_a_batch_and_repeats_its_other_jobs) {
-    ASSERT_EQ(run("seq 2 | rowq push -q --lines").status, 0);
+    ASSERT_EQ(run("seq 2 | rowq push --quiet --lines").status, 0);
     const auto worker = start(
         "exec " + work(R"(--batch 2 --drain --max-attempts 3 --exec 'echo $ROWQ_JOBS >>seen; )"
                        R"([ $ROWQ_JOBS = 1 ] || sleep 600' 2>log)"));
@@ -40,7 +40,7 @@ TEST_P(CancelCommand, terminates_a_batch_and_repeats_its_other_jobs) {
 }
 
 TEST_P(CancelCommand, holds_if_the_worker_is_killed_before_it_sees_the_request) {
-    ASSERT_EQ(run("rowq push -q x").status, 0);
+    ASSERT_EQ(run("rowq push --quiet x").status, 0);
     const std::string lease = GetParam().strategy == ClaimStrategy::lease ? "--lease 5s " : "";
     const auto worker = start("exec " + work(lease + "--exec 'echo >>seen; sleep 600' 2>log"));
     ASSERT_TRUE(eventually_says("seen", 1));

@@ -155,8 +155,8 @@ TEST_P(RecordedStderr, is_the_tail_and_does_not_wait_for_background_processes) {
 
 TEST_P(RecordedStderr, that_nobody_reads_does_not_prevent_the_timeout) {
     output("rowq push x; mkfifo unread");
-    const auto worker =
-        start("exec " + work("-q --max-attempts 1 --timeout 300ms --exec 'yes >&2' 2<>unread"));
+    const auto worker = start(
+        "exec " + work("--quiet --max-attempts 1 --timeout 300ms --exec 'yes >&2' 2<>unread"));
     ASSERT_TRUE(eventually([&] { return listed("rowq ls") == "1:dead:1 "; }));
     EXPECT_TRUE(object("rowq ls").value("last_error", "").starts_with("timed out after 300 ms"));
 }

@@ -159,7 +159,7 @@ TEST_P(WorkDeployment, attempts_end_at_25_unless_they_are_unlimited) {
 
 TEST_P(WorkDeployment, paths_start_at_the_file) {
     ends(
-        "mkdir -p 'a%?/sub' && cd a%* && echo 'basename $PWD; rowq push -q --queue next x' >run && chmod +x run");
+        "mkdir -p 'a%?/sub' && cd a%* && echo 'basename $PWD; rowq push --quiet --queue next x' >run && chmod +x run");
     folder.write("a%?/rowq.toml", R"(
 db = "sqlite:own.db"
 [[subscription]]
@@ -168,8 +168,8 @@ kind = [{ name = "k", exec = "../run", cwd = "sub" }]
 )");
     EXPECT_EQ(
         ends(
-            "unset ROWQ_DB; export ROWQ_CONFIG='a%?/rowq.toml'; rowq init -q && rowq push -q x && "
-            "rowq push -q --kind k x && rowq work --drain && test -f a%?/own.db",
+            "unset ROWQ_DB; export ROWQ_CONFIG='a%?/rowq.toml'; rowq init --quiet && rowq push --quiet x && "
+            "rowq push --quiet --kind k x && rowq work --drain && test -f a%?/own.db",
             0, "2 done"),
         "a%?\nsub\n");
 }

@@ -13,7 +13,7 @@ namespace rowq::test { namespace {
 class Commands : public CliTest {
 protected:
     static constexpr const char* push_3_mb =
-        "head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q";
+        "head -c 3000000 /dev/zero | tr '\\0' x | rowq push --quiet";
 
     // Returns a command prefix that makes a system call fail with `error`. `what` is
     // described in processes/refusing_kernel.cpp.
@@ -77,7 +77,7 @@ TEST_P(KilledWorkers, never_truncate_a_commands_payload) {
 }
 
 TEST_P(Commands, read_a_file_that_they_cannot_change) {
-    static_cast<void>(run("rowq push -q one; rowq push -q --queue empty ''"));
+    static_cast<void>(run("rowq push --quiet one; rowq push --quiet --queue empty ''"));
     const std::string command =
         "cat; echo; cat /dev/stdin; echo; if echo no 2>/dev/null >&0; then echo written; fi";
     const std::string to_file = "--drain --exec 'exec >>seen; " + command + "' ";
@@ -103,7 +103,7 @@ TEST_P(Commands, receive_binary_payloads_unchanged) {
         session().run("ALTER TABLE rowq_jobs ALTER COLUMN payload TYPE bytea USING NULL");
     else if (GetParam().server != Server::sqlite)
         session().run("ALTER TABLE rowq_jobs MODIFY payload longblob");
-    EXPECT_EQ(run("printf 'a\\000\\377' | rowq push -q").status, 0);
+    EXPECT_EQ(run("printf 'a\\000\\377' | rowq push --quiet").status, 0);
     EXPECT_EQ(
         session().column("SELECT length(payload) FROM rowq_jobs"), std::vector<std::string>{"3"});
     EXPECT_EQ(run(work("--drain --exec 'od -An -tx1 >>seen'")).status, 0);
@@ -111,7 +111,7 @@ TEST_P(Commands, receive_binary_payloads_unchanged) {
 }
 
 TEST_P(Commands, start_with_default_signal_handling) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto ended = run(
         "env --ignore-signal=CHLD " + work("--drain --exec 'grep Sig /proc/self/status >>seen'"));
     EXPECT_EQ(ended.status, 0) << ended.err;
@@ -125,7 +125,7 @@ TEST_P(Commands, start_with_default_signal_handling) {
 }
 
 TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     std::vector<std::pair<std::string, int>> wants{{"commands", EAGAIN}, {"commands", ENOMEM}};
     if (platform::is_linux_variant()) wants.emplace_back("memory_files", EMFILE);
     for (const auto& [what, error] : wants) {
@@ -143,7 +143,7 @@ TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
 }
 
 TEST_P(Commands, are_not_started_after_the_helper_process_dies) {
-    static_cast<void>(run("printf '1\\n2\\n' | rowq push -q --lines"));
+    static_cast<void>(run("printf '1\\n2\\n' | rowq push --quiet --lines"));
     const auto busy = start(
         "exec " +
         work("--exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done' 2>busy"));
@@ -161,7 +161,7 @@ TEST_P(Commands, are_not_started_after_the_helper_process_dies) {
 }
 
 TEST_P(Commands, inherit_no_file_of_their_worker) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const std::string command = "'cd /proc/$$/fd; echo * >>$OLDPWD/seen'";
     EXPECT_EQ(run("sh -c " + command).status, 0); // baseline without rowq
     EXPECT_EQ(run(work("--drain --exec " + command)).status, 0);
@@ -172,7 +172,7 @@ TEST_P(Commands, inherit_no_file_of_their_worker) {
 TEST_P(Commands, may_clean_up_after_their_shell_has_ended) {
     std::ofstream(folder / "job") << "trap 'sleep 0.2; echo cleaned >>seen; exit' TERM\n"
                                      "echo began >>seen; sleep 600 & wait\n";
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto worker = start("exec " + work("--grace 10ms --exec 'sh job; true'"));
     ASSERT_TRUE(eventually_says("seen", 1));
     worker->signal(SIGTERM);
@@ -181,7 +181,7 @@ TEST_P(Commands, may_clean_up_after_their_shell_has_ended) {
 }
 
 TEST_P(Commands, run_on_an_old_kernel) {
-    static_cast<void>(run("rowq push -q x"));
+    static_cast<void>(run("rowq push --quiet x"));
     const auto ended =
         run(refused("newer_calls", ENOSYS) +
             work("--drain --max-attempts 1 --exec 'cat >>seen; echo >>seen'"));

@@ -83,16 +83,17 @@ TEST_P(CommandLogs, settings_apply_to_a_queue_or_the_table) {
 
 TEST_P(CommandLogs, only_standard_error_gets_the_id_and_a_result_is_no_log) {
     const auto command =
-        work(R"(-q --drain --exec 'printf "o\\377"; printf "a\\nb" >&2; printf c >&2')");
-    const auto ended = run("rowq push -q x && " + command);
+        work(R"(--quiet --drain --exec 'printf "o\\377"; printf "a\\nb" >&2; printf c >&2')");
+    const auto ended = run("rowq push --quiet x && " + command);
     EXPECT_EQ(ended.out, "o\377");
     EXPECT_EQ(ended.err, "[job 1] a\n[job 1] bc\n");
     EXPECT_NE(log_of("1").find('o'), std::string::npos);
-    EXPECT_EQ(run("rowq push -q --result x && " + command + " && rowq result 2").out, "o\377");
+    EXPECT_EQ(run("rowq push --quiet --result x && " + command + " && rowq result 2").out, "o\377");
     EXPECT_EQ(log_of("2"), "a\nbc\n");
 
-    const auto batch = run(
-        "seq 2 | rowq push -q --lines && " + work("-q --drain --batch 2 --exec 'seq 50000 >&2'"));
+    const auto batch =
+        run("seq 2 | rowq push --quiet --lines && " +
+            work("--quiet --drain --batch 2 --exec 'seq 50000 >&2'"));
     EXPECT_TRUE(batch.err.starts_with("[job 3 +1] 1\n"));
     EXPECT_TRUE(log_of("4").ends_with("\n49999\n50000\n"));
 }

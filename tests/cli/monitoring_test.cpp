@@ -109,7 +109,7 @@ timeout = '10ms'
 TEST_P(Monitoring, a_port_in_use_stops_the_worker_before_any_claim) {
     std::ofstream(folder / "rowq.toml")
         << "backlog_refresh = 'off'\n[[subscription]]\nqueue = 'idle'\nexec = 'true'\n";
-    const auto first = start("exec rowq work -q --config rowq.toml" + listen + "2>log");
+    const auto first = start("exec rowq work --quiet --config rowq.toml" + listen + "2>log");
     ASSERT_TRUE(find_port());
     EXPECT_TRUE(responds("/metrics", "rowq_workers{table=\"rowq_jobs\",queue=\"idle\"} 1"));
     EXPECT_EQ(fetch("/metrics").find("rowq_backlog_up"), std::string::npos);
@@ -125,13 +125,14 @@ TEST_P(Monitoring, a_port_in_use_stops_the_worker_before_any_claim) {
 TEST_P(Monitoring, logs_have_timestamps_or_are_json) {
     const std::string fail_once = "--drain --max-attempts 1 --exec 'exit 3'";
     const auto text =
-        run("rowq push -q x && " + work(fail_once) +
+        run("rowq push --quiet x && " + work(fail_once) +
             " 2>log && grep -cE "
             "'^[0-9-]{10}T[0-9:]{8}\\.[0-9]{3}Z rowq: (default: job 1 failed|0 done)' log");
     EXPECT_EQ(text.out, "2\n");
 
     ASSERT_EQ(
-        run("rowq push -q x && " + work(fail_once) + " -v --json --log-format json >events 2>log")
+        run("rowq push --quiet x && " + work(fail_once) +
+            " -v --json --log-format json >events 2>log")
             .status,
         0);
     int failures = 0;

@@ -21,7 +21,7 @@ TEST_P(WithoutInotify, files_are_polled_with_one_warning) {
         "exec " + helper_program("refusing_kernel") + " file_watches " + std::to_string(EMFILE) +
         " " + work("--exec 'echo >>seen' 2>log"));
     for (std::size_t i = 1; i <= 3; ++i) {
-        static_cast<void>(run("rowq push -q x"));
+        static_cast<void>(run("rowq push --quiet x"));
         ASSERT_TRUE(eventually_says("seen", i));
     }
     worker->signal(SIGTERM);

@@ -91,7 +91,7 @@ protected:
                work("--post '" + (to.empty() ? url() : to) + "' " + options);
     }
     void push(const std::string& arguments) const {
-        ASSERT_EQ(run("rowq push -q " + arguments).status, 0);
+        ASSERT_EQ(run("rowq push --quiet " + arguments).status, 0);
     }
     [[nodiscard]] std::vector<cli::http::Request> requests() const {
         const std::lock_guard lock(mutex_);
@@ -153,7 +153,8 @@ ROWQ_CASES(PostingOnce, cases_where([](const Case& c) {
 
 TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
     ASSERT_EQ(
-        run(R"(printf 'fine\nflaky\nmoved\nwrong\nchatty\n' | rowq push -q --lines)").status, 0);
+        run(R"(printf 'fine\nflaky\nmoved\nwrong\nchatty\n' | rowq push --quiet --lines)").status,
+        0);
     const auto ended = run(post("--drain --workers 2"));
     ASSERT_EQ(ended.status, 0) << ended.err;
     EXPECT_TRUE(has(ended.err, "3 done, 0 dropped, 1 retried, 2 dead")) << ended.err;
@@ -316,7 +317,7 @@ server.serve_forever()
         EXPECT_TRUE(has(errors_of(payload), "certificate")) << errors_of(payload);
     EXPECT_TRUE(lines("clients").empty());
 
-    ASSERT_EQ(run("seq 3 | rowq push -q --lines").status, 0);
+    ASSERT_EQ(run("seq 3 | rowq push --quiet --lines").status, 0);
     const auto trusted = deliver("127.0.0.1", "--ca-file cert.pem");
     ASSERT_EQ(lines("clients").size(), 3U) << trusted.err;
     EXPECT_EQ(lines("clients").front(), lines("clients").back());

@@ -10,7 +10,7 @@ protected:
     // Creates dead letters with the payloads 1..rows by running a failing command on them.
     void add_dead(int rows) {
         const std::string count = std::to_string(rows);
-        ASSERT_EQ(run("seq " + count + " | rowq push -q --lines").status, 0);
+        ASSERT_EQ(run("seq " + count + " | rowq push --quiet --lines").status, 0);
         const auto ended =
             run(work("--drain --max-attempts 1 --dead-letter failed --exec 'exit 1'"));
         ASSERT_EQ(dead(), rows) << ended.err;
@@ -179,7 +179,7 @@ TEST_P(Bulk, purge_deletes_what_was_finished_long_ago) {
     const auto ended = run(rowq + "purge --older-than 2h --json");
     EXPECT_EQ(ended.out, "{\"deleted\":2499}\n") << ended.err;
     EXPECT_EQ(count(), 12);
-    EXPECT_EQ(run(rowq + "purge --older-than 0s -q").out, "");
+    EXPECT_EQ(run(rowq + "purge --older-than 0s --quiet").out, "");
     EXPECT_EQ(
         session().column("SELECT payload FROM flat"), (std::vector<std::string>{"kept", "kept"}));
 }

@@ -6,7 +6,7 @@ namespace rowq::test { namespace {
 class Restart : public CliTest {
 protected:
     [[nodiscard]] std::unique_ptr<Program> start_long_job(const std::string& grace) {
-        EXPECT_EQ(run("seq 4 | rowq push -q --lines").status, 0);
+        EXPECT_EQ(run("seq 4 | rowq push --quiet --lines").status, 0);
         auto worker = start(
             "exec " +
             work("--order queue --grace " + grace + " --exec 'echo $$ >>pid; exec sleep 1000'"));

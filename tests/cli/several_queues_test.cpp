@@ -6,7 +6,7 @@ namespace rowq::test { namespace {
 class SeveralQueues : public CliTest {
 protected:
     void fill(const std::string& queue) const {
-        ASSERT_EQ(run("seq 4 | rowq push -q --lines --queue '" + queue + "'").status, 0);
+        ASSERT_EQ(run("seq 4 | rowq push --quiet --lines --queue '" + queue + "'").status, 0);
     }
     // Expects that no two commands overlap, and that the queues run in this order. A claim that
     // stalls for 3 s gives up its turn, so a run that took as long may have another order.

@@ -29,7 +29,7 @@ TEST_P(UniqueCommand, reports_each_outcome) {
 
 TEST_P(UniqueCommand, works_on_an_adopted_table) {
     const auto ended =
-        run("rowq init -q --table mine && rowq adopt mine > mine.toml && "
+        run("rowq init --quiet --table mine && rowq adopt mine > mine.toml && "
             "rowq --config mine.toml --table mine push a --queue q --unique-key k && "
             "rowq --config mine.toml --table mine work --queue q --exec cat --drain");
     EXPECT_EQ(ended.out, "1 inserted\na") << ended.err;
@@ -46,7 +46,7 @@ TEST_P(RetentionOptions, come_from_the_command_line_or_the_file) {
     EXPECT_EQ(refused.status, 1);
     EXPECT_NE(refused.err.find("processed_at"), std::string::npos) << refused.err;
 
-    ASSERT_EQ(run("rowq push -q a").status, 0);
+    ASSERT_EQ(run("rowq push --quiet a").status, 0);
     std::ofstream(folder / "rowq.toml")
         << "[[subscription]]\nexec = 'false'\nmax_attempts = 1\nkeep_dead = '0s'\n";
     const auto worker = start("exec rowq work --config rowq.toml 2>log");

@@ -38,7 +38,7 @@ TEST_P(DatabaseOfVersion010, keeps_its_waiting_cancelled_and_deferred_jobs) {
 
 TEST_P(DatabaseOfVersion010, doctor_asks_for_the_order_of_partition_keys) {
     session().run("ALTER TABLE rowq_jobs ADD partition_key text");
-    const std::string doctor = " -q && rowq doctor --json | grep -c order_not_chosen";
+    const std::string doctor = " --quiet && rowq doctor --json | grep -c order_not_chosen";
     EXPECT_EQ(run("rowq migrate >/dev/null" + doctor).out, "1\n");
     EXPECT_EQ(run("rowq init --order none >/dev/null" + doctor).out, "0\n");
 }

@@ -67,7 +67,7 @@ TEST_P(ScriptWorkflows, read_their_parents) {
                    " 'rowq job parents'"),
         "\na\n");
     expect_exit(75, "rowq result " + join);
-    EXPECT_EQ(expect_exit(0, "rowq job-group close -q g && " + await_result + join), "abc");
+    EXPECT_EQ(expect_exit(0, "rowq job-group close --quiet g && " + await_result + join), "abc");
     EXPECT_TRUE(lines("ran").empty());
 }
 

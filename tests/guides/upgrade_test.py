@@ -24,7 +24,7 @@ class Upgrade:
         return support.run(PREVIOUS, "--db", self.urls["owner"], *arguments, **options)
 
     def start(self, program, *arguments):
-        process = subprocess.Popen([program, "-q", "--db", self.urls["owner"], *arguments], stdout=subprocess.PIPE, text=True)
+        process = subprocess.Popen([program, "--quiet", "--db", self.urls["owner"], *arguments], stdout=subprocess.PIPE, text=True)
         self.enterContext(process)
         self.addCleanup(process.kill)
         return process

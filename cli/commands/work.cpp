@@ -127,6 +127,10 @@ void add_request_options(CLI::App& work, Config::Handler& handler) {
         ->allow_extra_args(false)
         ->needs("--post");
     add_work_option(
+        work, "--success-statuses", handler.success_statuses,
+        "The statuses that complete a job, such as 201,204. Any other 2xx\nretries it. Default: 2xx")
+        ->needs("--post");
+    add_work_option(
         work, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's")
         ->needs("--post");
     add_work_option(

@@ -23,34 +23,30 @@ namespace {
 
 // The state of one request, for libcurl's callbacks.
 struct Transfer {
-    // A response is read to its end so that the connection can be reused, unless this much is discarded.
-    static constexpr std::size_t max_discarded_bytes = 1U << 20U;
-
     const std::function<bool()>& should_abort;
     std::size_t max_body;
     Reply reply = {};
-    std::size_t read_bytes = 0;
-
-    // Returns the result for libcurl, which ends the transfer unless it is `size`.
-    std::size_t count(std::size_t size) {
-        read_bytes += size;
-        return read_bytes <= max_body + max_discarded_bytes ? size : 0;
-    }
+    // libcurl reports no error if the connection is closed among the headers.
+    bool has_all_headers = false;
 
     static std::size_t on_header(char* data, std::size_t, std::size_t size, void* self) try {
         auto& transfer = *static_cast<Transfer*>(self);
-        if (const auto value = field_value({data, size}, "retry-after"))
+        const std::string_view line(data, size);
+        if (line.starts_with("HTTP/")) transfer.has_all_headers = false; // as after a 1xx response
+        if (line == "\r\n" || line == "\n") transfer.has_all_headers = true;
+        if (const auto value = field_value(line, "retry-after"))
             transfer.reply.retry_after = *value;
-        return transfer.count(size);
+        return size;
     } catch (const std::bad_alloc&) {
         return 0;
     }
 
+    // Reads on beyond `max_body`, because only its end shows that a response is complete.
     static std::size_t on_body(char* data, std::size_t, std::size_t size, void* self) try {
         auto& transfer = *static_cast<Transfer*>(self);
         auto& body = transfer.reply.body;
         body.append(data, std::min(size, transfer.max_body - body.size()));
-        return transfer.count(size);
+        return size;
     } catch (const std::bad_alloc&) {
         return 0;
     }
@@ -173,7 +169,6 @@ HttpClient::Handle HttpClient::take_handle() {
     return handle;
 }
 
-// Once the status has arrived, it stands, even if reading the rest of the response fails.
 Reply HttpClient::post(
     std::span<const std::string> headers, std::string_view body, std::size_t max_body,
     const std::function<bool()>& should_abort) {
@@ -199,12 +194,12 @@ Reply HttpClient::post(
     Reply& reply = transfer.reply;
     curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &reply.status);
     if (reply.status < 200) reply.status = 0;
-    if (reply.status == 0 || code != CURLE_OK) {
+    if (reply.status == 0 || code != CURLE_OK || !transfer.has_all_headers) {
         reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
         reply.timed_out = code == CURLE_OPERATION_TIMEDOUT;
         reply.error = error[0] != '\0'   ? error.data()
                       : code != CURLE_OK ? curl_easy_strerror(code)
-                                         : "the response has no final status";
+                                         : "the response ended before its final status and headers";
     }
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(handle));

@@ -17,7 +17,7 @@ struct Reply {
     long status = 0;              // 0 if no final status arrived
     std::string retry_after = {}; // the header's value
     std::string body = {};        // at most `max_body` bytes
-    std::string error = {}; // why the response is missing or incomplete; never contains credentials
+    std::string error = {};       // why the response is missing or incomplete; otherwise empty
     bool aborted = false;
     bool timed_out = false;
 };

@@ -49,9 +49,18 @@ std::vector<std::string> read_given_headers(const Config::Handler& options) {
     return headers;
 }
 
+std::set<long> read_success_statuses(const Config::Handler& options) {
+    auto statuses = parse_statuses(
+        options.success_statuses.value_or(std::string(default_success_statuses)), 200, 299);
+    if (!statuses)
+        throw UsageError(
+            "success_statuses (--success-statuses) must list statuses from 200 to 299, such as 201,204");
+    return std::move(*statuses);
+}
+
 std::set<long> read_retry_statuses(const Config::Handler& options) {
-    auto statuses =
-        parse_statuses(options.retry_statuses.value_or(std::string(default_retry_statuses)));
+    auto statuses = parse_statuses(
+        options.retry_statuses.value_or(std::string(default_retry_statuses)), 300, 599);
     if (!statuses)
         throw UsageError("retry_statuses must list statuses from 300 to 599, such as 409,429,5xx");
     return std::move(*statuses);
@@ -71,6 +80,7 @@ std::optional<Signer> read_signer(const Config::Handler& options) {
 
 PostHandler::PostHandler(Config config)
     : config_(std::move(config)),
+      success_statuses_(read_success_statuses(config_.options)),
       retry_statuses_(read_retry_statuses(config_.options)),
       given_headers_(read_given_headers(config_.options)),
       common_headers_(common_headers(given_headers_)),
@@ -138,24 +148,26 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
         if (!grace_deadline && config_.is_stopping()) grace_deadline = now + config_.grace;
         return grace_deadline && now >= *grace_deadline;
     });
-    const auto status_class = classify_status(reply.status, retry_statuses_);
-    const bool is_result =
-        reply.status != 0 && status_class == StatusClass::delivered && delivery.keeps_result();
+    // Reading the stop token makes the broker release the job without using an attempt, if it is
+    // stopping or the lease has expired in an outage.
+    if (reply.aborted && delivery.stop_token().stop_requested())
+        throw std::runtime_error("the request was aborted");
+    // An endpoint may send its status first and fail later, so only a complete response counts.
+    if (!reply.error.empty()) {
+        const auto reason =
+            (reply.status == 0
+                 ? "no HTTP response: "
+                 : fmt::format("incomplete HTTP response with status {}: ", reply.status)) +
+            without_secrets(reply.error, secrets_of(headers));
+        if (reply.timed_out) throw JobTimeout(reason);
+        throw std::runtime_error(reason);
+    }
+    const auto status_class = classify_status(reply.status, success_statuses_, retry_statuses_);
+    const bool is_result = status_class == StatusClass::delivered && delivery.keeps_result();
     if (is_result && reply.body.size() > max_value_bytes) {
         delivery.omit_result(
             "the response exceeds the limit of 1 MiB for a result: return the location of large data instead");
         return ack();
-    }
-    const bool is_incomplete = reply.status == 0 || (is_result && !reply.error.empty());
-    // Reading the stop token makes the broker release the job without using an attempt, if it is
-    // stopping or the lease has expired in an outage.
-    if (is_incomplete && reply.aborted && delivery.stop_token().stop_requested())
-        throw std::runtime_error("the request was aborted");
-    if (is_incomplete) {
-        const auto reason = (is_result ? "incomplete HTTP response: " : "no HTTP response: ") +
-                            without_secrets(reply.error, secrets_of(headers));
-        if (reply.timed_out) throw JobTimeout(reason);
-        throw std::runtime_error(reason);
     }
 
     // The body may quote the payload, so it is stored, but the worker does not print it.

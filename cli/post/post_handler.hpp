@@ -42,6 +42,7 @@ private:
     [[nodiscard]] std::vector<std::string> secrets_of(std::span<const std::string> headers) const;
 
     Config config_;
+    std::set<long> success_statuses_;
     std::set<long> retry_statuses_;
     std::vector<std::string> given_headers_;
     std::vector<std::string> common_headers_;

@@ -34,13 +34,13 @@ std::set<std::string_view> parts_of_secrets(std::span<const std::string> secrets
 
 } // namespace
 
-std::optional<std::set<long>> parse_statuses(std::string_view list) {
+std::optional<std::set<long>> parse_statuses(std::string_view list, long min, long max) {
     std::set<long> statuses;
     for (std::size_t start = 0; start <= list.size();) {
         auto entry = list.substr(start, list.find(',', start) - start);
         start += entry.size() + 1;
         while (entry.starts_with(' ')) entry.remove_prefix(1);
-        if (entry.size() != 3 || entry[0] < '3' || entry[0] > '5') return std::nullopt;
+        if (entry.size() != 3) return std::nullopt;
         if (entry.ends_with("xx")) {
             for (long last = 0; last < 100; ++last) statuses.insert((entry[0] - '0') * 100L + last);
         } else if (const auto status = parse_number<long>(entry)) {
@@ -49,12 +49,15 @@ std::optional<std::set<long>> parse_statuses(std::string_view list) {
             return std::nullopt;
         }
     }
+    if (*statuses.begin() < min || *statuses.rbegin() > max) return std::nullopt;
     return statuses;
 }
 
-StatusClass classify_status(long status, const std::set<long>& retried) {
-    if (status / 100 == 2) return StatusClass::delivered;
-    return retried.contains(status) ? StatusClass::try_again : StatusClass::rejected;
+StatusClass classify_status(
+    long status, const std::set<long>& successful, const std::set<long>& retried) {
+    if (successful.contains(status)) return StatusClass::delivered;
+    return status / 100 == 2 || retried.contains(status) ? StatusClass::try_again
+                                                         : StatusClass::rejected;
 }
 
 std::string without_secrets(std::string_view text, std::span<const std::string> secrets) {

@@ -13,13 +13,18 @@ namespace rowq::cli::post {
 
 // 409 is the usual answer to a repeated Idempotency-Key whose first request is still running.
 inline constexpr std::string_view default_retry_statuses = "408,409,429,5xx";
+inline constexpr std::string_view default_success_statuses = "2xx";
 
 enum class StatusClass : std::uint8_t { delivered, try_again, rejected };
 
-// Parses a list such as "409,429,5xx". Empty unless each entry is, or stands for, 300 to 599.
-[[nodiscard]] std::optional<std::set<long>> parse_statuses(std::string_view list);
+// Parses a list such as "409,429,5xx". Empty unless each entry is, or stands for, statuses from
+// `min` to `max`.
+[[nodiscard]] std::optional<std::set<long>> parse_statuses(
+    std::string_view list, long min, long max);
 
-[[nodiscard]] StatusClass classify_status(long status, const std::set<long>& retried);
+// A 2xx status that is not among the `successful` ones is retried.
+[[nodiscard]] StatusClass classify_status(
+    long status, const std::set<long>& successful, const std::set<long>& retried);
 
 // Replaces with "[hidden]" what the text of a response quotes of `secrets`. An endpoint may escape or
 // shorten what it echoes, so this also hides every run of four or more letters and digits of a

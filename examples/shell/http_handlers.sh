@@ -17,3 +17,9 @@ rowq work --post "$url" --secret-file secret --workers 8 --backoff 100ms..1h --d
 # end: post
 
 [ "$(grep -c ada@example.org received)" = 1 ]
+
+rowq push '{"to": "bob@example.org"}'
+# begin: success
+rowq work --post "$url" --secret-file secret --success-statuses 204 --drain
+# end: success
+[ "$(grep -c bob@example.org received)" = 1 ]

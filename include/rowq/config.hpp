@@ -40,7 +40,8 @@ struct ROWQ_API Config {
         std::optional<std::string> secret_file = {};    ///< holds the signing secret or password
         std::optional<std::string> secret_env = {};     ///< the variable that holds that secret
         std::optional<std::string> retry_statuses = {}; ///< such as "409,429,5xx"
-        bool with_parents = false;                      ///< the input includes the parents' results
+        std::optional<std::string> success_statuses = {}; ///< such as "201,204"; default: "2xx"
+        bool with_parents = false;             ///< the input includes the parents' results
         std::optional<std::string> to = {};    ///< a message broker's URL; only in a `[[relay]]`
         std::optional<std::string> topic = {}; ///< see relay::Options::topic
         std::optional<std::string> cert_file = {}; ///< see relay::SinkOptions::cert_file

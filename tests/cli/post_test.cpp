@@ -6,6 +6,7 @@
 #include "post/response_rules.hpp"
 #include "post/signing.hpp"
 #include "support/gate.hpp"
+#include "support/paths.hpp"
 
 #include <mutex>
 #include <set>
@@ -18,15 +19,19 @@ constexpr const char* webhook_secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 TEST(PostRules, classify_statuses) {
     using cli::post::StatusClass;
-    const auto retried = cli::post::parse_statuses(cli::post::default_retry_statuses).value();
+    const auto retried =
+        cli::post::parse_statuses(cli::post::default_retry_statuses, 300, 599).value();
+    const auto successful =
+        cli::post::parse_statuses(cli::post::default_success_statuses, 200, 299).value();
     for (const long status : {200, 204, 299})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::delivered);
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::delivered);
     for (const long status : {408, 409, 429, 500, 599})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::try_again);
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::try_again);
     for (const long status : {300, 307, 400, 401, 404, 499, 600})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::rejected);
-    for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40"})
-        EXPECT_FALSE(cli::post::parse_statuses(list)) << list;
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::rejected);
+    for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40", "xxx"})
+        EXPECT_FALSE(cli::post::parse_statuses(list, 300, 599)) << list;
+    EXPECT_EQ(cli::post::classify_status(200, {204}, retried), StatusClass::try_again);
 }
 
 TEST(PostRules, parse_and_bound_retry_after) {
@@ -106,9 +111,21 @@ protected:
     static bool has(const std::string& text, std::string_view part) {
         return text.find(part) != std::string::npos;
     }
+    // Returns the URL of a second endpoint, which refuses connections until open_faulty_endpoint().
+    [[nodiscard]] std::string start_faulty_endpoint() {
+        faulty_endpoint =
+            start("exec python3 '" + source_folder() + "/tests/cli/data/faulty_endpoint.py' >port");
+        EXPECT_TRUE(eventually_says("port", 1));
+        return "http://127.0.0.1:" + lines("port").at(0);
+    }
+    void open_faulty_endpoint() {
+        folder.write("up", "");
+        EXPECT_TRUE(eventually_says("port", 2));
+    }
     void TearDown() override { answer.open(); }
 
     Gate answer;
+    std::unique_ptr<Program> faulty_endpoint;
 
 private:
     // Escapes slashes, as some JSON encoders do.
@@ -363,6 +380,41 @@ TEST_P(PostingOnce, retries_a_conflict_or_the_chosen_statuses) {
     push("flaky");
     EXPECT_TRUE(has(retrying("429"), "0 retried, 1 dead"));
     EXPECT_TRUE(has(retrying("200"), "rowq.toml:4:1: retry_statuses must list"));
+}
+
+TEST_P(PostingOnce, retries_a_response_that_was_cut_off) {
+    const auto to = start_faulty_endpoint();
+    open_faulty_endpoint();
+    for (const std::string fault :
+         {"short", "long", "--result long", "chunked", "headers", "interim", "rejected", "silent",
+          "reset", "stalled"}) {
+        push(fault);
+        const std::string timeout = fault == "stalled" ? "2s" : "1m";
+        const auto ended = run(post("--drain --backoff 1ms..1ms --timeout " + timeout, to));
+        EXPECT_TRUE(has(ended.err, "1 done, 0 dropped, 1 retried, 0 dead")) << fault << ended.err;
+    }
+}
+
+TEST_P(PostingOnce, completes_a_job_only_with_the_chosen_statuses) {
+    push("fine");
+    const auto failed = run(post("--drain --max-attempts 2 --success-statuses 201,204"));
+    EXPECT_TRUE(has(failed.err, "0 done, 0 dropped, 1 retried, 1 dead")) << failed.err;
+    EXPECT_TRUE(has(failed.err, "HTTP status 200")) << failed.err;
+    const auto accepting = [&](const std::string& statuses) {
+        push("fine");
+        folder.write(
+            "rowq.toml", "[[subscription]]\nmax_attempts = 1\nsuccess_statuses = '" + statuses +
+                             "'\n[[subscription.kind]]\nname = ''\npost = '" + url() + "'\n");
+        return run("no_proxy='*' rowq work --drain --config rowq.toml").err;
+    };
+    EXPECT_TRUE(has(accepting("200, 204"), "1 done"));
+    EXPECT_TRUE(has(accepting("204"), "0 done, 0 dropped, 0 retried, 1 dead"));
+    for (const std::string invalid : {"", "404", "ok"}) {
+        EXPECT_TRUE(has(accepting(invalid), "rowq.toml:4:1: success_statuses")) << invalid;
+        const auto refused = run(post("--drain --success-statuses '" + invalid + "'"));
+        EXPECT_EQ(refused.status, 2);
+        EXPECT_TRUE(has(refused.err, "from 200 to 299")) << refused.err;
+    }
 }
 
 TEST_P(PostingOnce, stores_no_credential_that_the_endpoint_echoes) {

@@ -129,7 +129,8 @@ CustomSql read_custom_sql(Entry& entry, CustomSql custom) {
 
 // An inherited key is ignored where it does not apply, but an entry's own key is a mistake there.
 void check_handler_keys(Entry& entry, bool posts) {
-    for (const char* key : {"retry_statuses", "headers", "ca_file", "secret_file", "secret_env"})
+    for (const char* key :
+         {"retry_statuses", "success_statuses", "headers", "ca_file", "secret_file", "secret_env"})
         entry.require(posts || !entry.has(key), fmt::format("{} needs post", key));
 }
 
@@ -302,6 +303,7 @@ private:
         }
         update(handler.with_parents, entry.flag("with_parents"));
         update(handler.retry_statuses, entry.text("retry_statuses"));
+        update(handler.success_statuses, entry.text("success_statuses"));
         if (entry.has("ca_file") && handler.post.value_or("").starts_with("http:"))
             entry.reject("ca_file", "certificates need TLS: start the URL with https://");
         read_credentials(entry, handler);

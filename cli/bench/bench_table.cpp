@@ -116,23 +116,17 @@ void BenchTable::State::create_sqlite_file() {
 void BenchTable::State::create(const StandardTableOptions& layout) {
     if (driver == Driver::sqlite) create_sqlite_file();
     Broker broker(url, options);
+    const auto sql = standard_table_sql(broker, layout);
+    if (!sql.replication_check.empty()) {
+        if (const auto rows = run_sql(broker, sql.replication_check); !rows.empty())
+            throw Error(
+                ErrorCode::invalid_config, as_text(rows.front().front()).value_or(""),
+                {.cause = ErrorCause::replication});
+    }
     // The name is new, so this only proves the privilege, which MySQL grants apart from CREATE.
     run_sql(broker, drop_statement(name));
     needs_drop = true; // a statement can take effect although its reply is lost
-    for (const auto& statement : standard_table_sql(broker, layout).table)
-        run_sql(broker, statement);
-    if (driver != Driver::postgres) return;
-    // DDL is not replicated, and a subscriber stops at the first row of a table that it lacks.
-    const auto publications = run_sql(
-        broker,
-        "SELECT CAST(pubname AS text) FROM pg_publication_tables WHERE tablename = '" + name + "'");
-    if (!publications.empty())
-        throw Error(
-            ErrorCode::invalid_config,
-            fmt::format(
-                "the publication {} includes new tables, so the jobs could stop its subscribers: "
-                "measure another database on this server",
-                as_text(publications.front().front()).value_or("")));
+    for (const auto& statement : sql.table) run_sql(broker, statement);
 }
 
 void BenchTable::State::remove() const {
@@ -154,13 +148,16 @@ void BenchTable::State::remove() const {
     }
 }
 
-BenchTable::BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options) {
+BenchTable::BenchTable(
+    std::string_view url, ClaimStrategy claim, const BrokerOptions& options,
+    bool allow_replication) {
     const auto name = new_bench_name();
     // Lock keys are database-wide, so the plain key {id} would block other tables' jobs.
     const StandardTableOptions layout{
         .name = name,
         .claim = claim,
-        .lock_key = claim == ClaimStrategy::advisory ? name + "-{id}" : ""};
+        .lock_key = claim == ClaimStrategy::advisory ? name + "-{id}" : "",
+        .allow_replication = allow_replication};
     const auto driver = database_info(url).driver;
     state_ = std::make_unique<State>(State{
         .url = std::string(url),

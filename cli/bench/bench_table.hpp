@@ -29,8 +29,10 @@ public:
     //
     // Throws Error `connect` or `database`, with the cause `permission_denied` if the user may
     //   not create or may not drop a table; `invalid_config` for an in-memory database, or if
-    //   PostgreSQL would publish the table to logical replicas.
-    BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options = {});
+    //   PostgreSQL would publish the table to logical replicas without `allow_replication`.
+    BenchTable(
+        std::string_view url, ClaimStrategy claim, const BrokerOptions& options,
+        bool allow_replication);
     // Calls drop(), unless that was called before, and ignores its errors.
     ~BenchTable();
     BenchTable(const BenchTable&) = delete;

@@ -21,6 +21,7 @@ namespace {
 struct BenchCommand {
     std::vector<std::string> claims{"lease", "row-lock", "advisory"};
     bench::Settings settings;
+    bool allow_replication = false;
 };
 
 void check_bench_usage(const GlobalOptions& globals, const bench::Settings& settings) {
@@ -37,7 +38,7 @@ bench::Result measure_in_new_table(
     const GlobalOptions& globals, const BenchCommand& command, const BrokerOptions& options,
     const std::string& claim, bench::Progress& progress) {
     bench::throw_if_interrupted();
-    BenchTable table(globals.db, claim_named(claim), options);
+    BenchTable table(globals.db, claim_named(claim), options, command.allow_replication);
     bench::Result result;
     try {
         result = bench::Measurement(table, claim, command.settings, options, progress).run();
@@ -140,6 +141,7 @@ void add_bench(CLI::App& app, const GlobalOptions& globals) {
         "--handler-time", settings.handler_time, "How long each handler sleeps. Default: 0s");
     parser->add_option("--payload-size", settings.payload_size, "Bytes per job. Default: 100")
         ->check(CLI::Range(static_cast<int>(bench::min_payload_size), 1 << 20));
+    add_replication_flag(*parser, command->allow_replication);
     parser->callback([&globals, command] { run(globals, *command); });
 }
 

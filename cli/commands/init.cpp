@@ -26,6 +26,7 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     options.done_jobs = with("done-jobs");
     options.key_index = with("key-index");
     options.distributed = with("distributed");
+    options.allow_replication = command.ddl.allow_replication;
     if (options.distributed && options.claim != ClaimStrategy::lease)
         throw UsageError(
             "--with distributed needs the lease strategy: leave --claim and --lock-key out");

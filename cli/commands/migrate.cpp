@@ -29,7 +29,7 @@ void report_migration(
 
 void run_migrate(const GlobalOptions& globals, const DdlOptions& options) {
     auto broker = options.open(globals);
-    const MigrateOptions migration{globals.table, options.lock_timeout};
+    const MigrateOptions migration{globals.table, options.lock_timeout, options.allow_replication};
     if (options.print)
         print_ddl(globals, migration_sql(broker, migration));
     else

@@ -49,6 +49,13 @@ Registration ClaimOptions::registration() const {
     return {claim_.value_or("lease"), options.lock_key, parse_ordering(order_.value_or(""))};
 }
 
+void add_replication_flag(CLI::App& command, bool& allowed) {
+    command.add_flag(
+        "--allow-replication", allowed,
+        "Create tables even if a PostgreSQL publication would include them.\n"
+        "A logical replica that lacks them then stops");
+}
+
 void DdlOptions::add_to(CLI::App& command) {
     command.add_flag("--print", print, "Print the SQL without connecting to the database");
     command.add_option_function<std::string>(
@@ -59,6 +66,7 @@ void DdlOptions::add_to(CLI::App& command) {
                 throw UsageError("--lock-timeout must be between 1ms and 24h");
         },
         "How long a statement may wait for another session's lock. Default: 10s");
+    add_replication_flag(command, allow_replication);
 }
 
 Broker DdlOptions::open(const GlobalOptions& globals) const {

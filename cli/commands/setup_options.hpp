@@ -32,9 +32,12 @@ private:
     std::optional<std::string> order_;
 };
 
-// --print and --lock-timeout.
+void add_replication_flag(CLI::App& command, bool& allowed);
+
+// --print, --lock-timeout and --allow-replication.
 struct DdlOptions {
     bool print = false;
+    bool allow_replication = false;
     std::chrono::milliseconds lock_timeout = default_lock_timeout;
 
     void add_to(CLI::App& command);

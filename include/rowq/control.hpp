@@ -29,6 +29,10 @@ struct MigrateOptions {
     /// How long each statement may wait for a lock: 1 ms to 24 h. MySQL and MariaDB round up to
     /// whole seconds. The broker's statement timeout applies as well.
     std::chrono::milliseconds lock_timeout = default_lock_timeout;
+    /// Creates tables even if a PostgreSQL publication would include them. Off by default, because
+    /// a logical replica stops at the first change to a table that it lacks. See
+    /// docs/reference/postgresql.md for how to prepare the replicas.
+    bool allow_replication = false;
 };
 
 /// What migrate() found and did.
@@ -45,7 +49,9 @@ struct MigrateResult {
 /// The observer gets a warning if anonymous users can write them.
 ///
 /// @throws Error `invalid_config` for invalid options; cause `lock_not_available` after the lock
-///   timeout; cause `permission_denied` if the user may not create or use the tables.
+///   timeout; cause `permission_denied` if the user may not create or use the tables;
+///   `invalid_config` with the cause `replication`, before any change, if a publication would
+///   include a new table and MigrateOptions::allow_replication is off.
 ROWQ_API MigrateResult migrate(Broker& broker, const MigrateOptions& options = {});
 
 /// Returns the idempotent statements of all migration steps, for other tools. Does not connect.

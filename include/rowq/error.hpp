@@ -50,6 +50,7 @@ enum class ErrorCause {
     file_not_found,       ///< the SQLite database file does not exist
     missing_value,        ///< a NOT NULL column was given no value
     too_many_connections, ///< the server, database or user is at its connection limit
+    replication,          ///< a publication would include a new table; see MigrateOptions
 };
 
 /// The exception that rowq throws. Cheap to copy and safe to read from any thread.

@@ -38,6 +38,7 @@ struct StandardTableOptions {
     /// Has Citus distribute the table; see docs/reference/citus.md. Needs the lease strategy. Not
     /// with FIFO groups or `trigger`. Such a table has no unique keys.
     bool distributed = false;
+    bool allow_replication = false; ///< see MigrateOptions::allow_replication
 };
 
 /// Describes the standard table, without connecting. Thread safe.
@@ -89,11 +90,15 @@ ROWQ_API void init_standard_table(
     Broker& broker, const StandardTableOptions& options = {},
     std::chrono::milliseconds lock_timeout = default_lock_timeout);
 
-/// The idempotent statements that set a standard table up. Run the members in this order.
+/// The idempotent statements that set a standard table up. Run the three lists in this order.
 struct StandardTableSql {
     std::vector<std::string> control_tables = {}; ///< optional, together with `registration`
     std::vector<std::string> table = {};          ///< the job table and its indexes
     std::vector<std::string> registration = {};   ///< see register_table()
+    /// A query for tools that run the lists themselves. If it selects a row, create nothing: its one
+    /// column says which publication would include a new table, and what to do. Empty with
+    /// StandardTableOptions::allow_replication, and on databases other than PostgreSQL.
+    std::string replication_check = {};
 };
 
 /// Returns the SQL of `rowq init --print`, for other migration tools. Does not connect. Thread safe.

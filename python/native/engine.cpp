@@ -20,12 +20,12 @@ std::optional<Ordering> order_of_new_table(const Config& config) {
 
 // The registration comes last, so without it another process may be halfway through. A user who may
 // only push can neither tell nor help, and takes the table as it is.
-bool can_finish_setup(Broker& broker, const AnyTable& table) try {
+bool can_finish_setup(Broker& broker, const AnyTable& table, bool allow_replication) try {
     if (!table.has(Role::unique_key) || !table.has(Role::partition_key) ||
         find_registration(broker, table.name()))
         return false;
     // If this is denied, MySQL has hidden the registration.
-    migrate(broker, {.table = std::string(table.name())});
+    migrate(broker, {.table = std::string(table.name()), .allow_replication = allow_replication});
     return true;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied) throw;
@@ -57,10 +57,15 @@ std::vector<LogBuffer::Line> LogBuffer::take() {
     return std::exchange(lines_, {});
 }
 
-Engine::Engine(std::string url, const std::string& table, Config config, bool is_temporary)
+Engine::Engine(
+    std::string url, const std::string& table, Config config, bool is_temporary,
+    bool allow_replication)
     : url_(std::move(url)),
       config_(std::move(config)),
-      shape_{.name = table, .order = order_of_new_table(config_)} {
+      shape_{
+          .name = table,
+          .order = order_of_new_table(config_),
+          .allow_replication = allow_replication} {
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();
@@ -80,7 +85,7 @@ bool Engine::open(bool may_create) {
         const auto setup =
             has_server() ? std::make_shared<Broker>(url_, broker_options()) : broker_;
         auto found = open_standard_table(*setup, shape_.name);
-        if (may_create && (!found || can_finish_setup(*setup, *found)))
+        if (may_create && (!found || can_finish_setup(*setup, *found, shape_.allow_replication)))
             found = create_standard_table(*setup, shape_);
         if (!found) return false;
         table_ = *found;
@@ -97,7 +102,13 @@ std::vector<std::string> Engine::creation_sql() {
     return all;
 }
 
-void Engine::migrate() { rowq::migrate(*broker_, {.table = shape_.name}); }
+std::string Engine::replication_check() {
+    return standard_table_sql(*broker_, shape_).replication_check;
+}
+
+void Engine::migrate() {
+    rowq::migrate(*broker_, {.table = shape_.name, .allow_replication = shape_.allow_replication});
+}
 
 std::shared_ptr<Engine::Clients> Engine::clients() const {
     const std::lock_guard lock(mutex_);

@@ -45,12 +45,15 @@ struct Push {
 class Engine : public std::enable_shared_from_this<Engine> {
 public:
     // Does not connect. `is_temporary`: creates a TestDatabase on the server instead.
-    Engine(std::string url, const std::string& table, Config config, bool is_temporary);
+    Engine(
+        std::string url, const std::string& table, Config config, bool is_temporary,
+        bool allow_replication);
 
     // Learns the table's description from the configuration, or else from the database. Until then it
     // is that of a new table. Returns false if there is no table.
     bool open(bool may_create);
     [[nodiscard]] std::vector<std::string> creation_sql();
+    [[nodiscard]] std::string replication_check(); // see StandardTableSql
     // Adds the control tables that a database from an older rowq lacks.
     void migrate();
     PushResult push_again(const Id& job) { return rowq::push_again(*broker_, table_, job); }

@@ -573,10 +573,11 @@ void define_options(nb::module_& module) {
 
 void define_engine(nb::module_& module) {
     nb::class_<Engine>(module, "Engine")
-        .def(nb::new_(&make_for_process<Engine, Text, Text, const Config&, bool>))
+        .def(nb::new_(&make_for_process<Engine, Text, Text, const Config&, bool, bool>))
         .def("open", &Engine::open, Waits())
         .def("migrate", &Engine::migrate, Waits())
         .def("creation_sql", &Engine::creation_sql)
+        .def("replication_check", &Engine::replication_check)
         .def_prop_ro("url", &Engine::url)
         .def("take_log", [](Engine& self) { return to_python(self.log->take()); })
         .def("push", [](Engine& self, const nb::list& jobs, nb::handle session) {

@@ -76,7 +76,7 @@ class App:
 
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
       Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
-      A `Connector` replaces this and the next five arguments.
+      A `Connector` replaces this and the next six arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".
     - `order`: the [order](../guides/python/queues.md#run-jobs-in-order) of all queues, with which a
@@ -86,6 +86,9 @@ class App:
     - `options`: the [options of connections](options.md#connections), such as
       `pool_size`. They override the file.
     - `create_tables`: whether to create a missing table, with the control tables.
+    - `allow_replication`: whether to create tables that a PostgreSQL
+      [publication](postgresql.md#logical-replication) would include. If not, that raises
+      `ConfigError`.
     - `codec`: converts arguments and results. Default: `Codec()`.
 
     Whatever uses the database may raise `ConnectError`, `SchemaError` or `DatabaseError`.
@@ -100,14 +103,21 @@ class App:
         order: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
+        allow_replication: bool = False,
         codec: Codec | None = None,
         **options: Unpack[ConnectionOptions],
     ) -> None:
         if not isinstance(db, Connector):
             db = Connector(
-                db, table=table, order=order, config=config, create_tables=create_tables, **options
+                db,
+                table=table,
+                order=order,
+                config=config,
+                create_tables=create_tables,
+                allow_replication=allow_replication,
+                **options,
             )
-        elif table or order or config or options or not create_tables:
+        elif table or order or config or options or allow_replication or not create_tables:
             raise ConfigError("pass the table and the options of connections to the Connector")
         self._client = Client(db)
         self._publisher = Publisher(self._client, [note_pushes])

@@ -49,10 +49,13 @@ class Connector:
         order: str | None = None,
         config: str | os.PathLike[str] = "",
         create_tables: bool = True,
+        allow_replication: bool = False,
         **options: Unpack[ConnectionOptions],
     ) -> None:
         if not isinstance(db, str | None) or db == "" or not isinstance(table, str | None):
             raise ConfigError('db must be a URL such as "sqlite:jobs.db", and table a name')
+        if not isinstance(allow_replication, bool):
+            raise ConfigError("allow_replication must be True or False")
         reject_unknown("an app", options, ConnectionOptions)
         self._config = _native.Config(
             os.path.abspath(config) if config else "", declared({**options, "order": order})
@@ -60,6 +63,7 @@ class Connector:
         self._db = _normalized(db or self._config.url())
         self.table = self._config.table if table is None else table
         self._create_tables = create_tables
+        self._allow_replication = allow_replication
         self._engines: dict[tuple[int, str], _native.Engine] = {}  # by process and URL
         _connectors.add(self)
 
@@ -95,13 +99,13 @@ class Connector:
 
     def migrate(self) -> None:
         """Creates a missing job table, and creates or upgrades the control tables."""
-        engine = new_engine(self.url(), self.table, config=self._config)
+        engine = self._new_engine(self.url())
         engine.open(True)
         engine.migrate()
 
     def migration_sql(self) -> list[str]:
         """Returns idempotent statements that do the same, for other tools. Does not connect."""
-        return new_engine(self.url(), self.table, config=self._config).creation_sql()
+        return self._new_engine(self.url()).creation_sql()
 
     def setup_hint(self) -> str:
         """Returns the advice in the error about a missing table."""
@@ -110,6 +114,11 @@ class Connector:
     def close(self) -> None:
         """Closes rowq's connections, as the interpreter's exit does. A later use opens new ones."""
         self._engines.clear()
+
+    def _new_engine(self, url: str) -> _native.Engine:
+        return new_engine(
+            url, self.table, config=self._config, allow_replication=self._allow_replication
+        )
 
     def _write(self, write: Write[R], session: _sessions.Session | None) -> R:
         if session is not None:
@@ -127,7 +136,7 @@ class Connector:
             url = url.partition("?")[0] + "?mode=ro"
         if (engine := self._engines.get((process, url))) is not None:
             return engine
-        engine = new_engine(url, self.table, config=self._config)
+        engine = self._new_engine(url)
         if not (locked and self._create_tables):
             # The tables of a private in-memory database only describe those of the application.
             if not engine.open(self._create_tables or url == "sqlite::memory:"):
@@ -172,11 +181,15 @@ def _normalized(url: str) -> str:
 
 
 def new_engine(
-    url: str, table: str, is_temporary: bool = False, config: _native.Config = NO_CONFIG
+    url: str,
+    table: str,
+    is_temporary: bool = False,
+    config: _native.Config = NO_CONFIG,
+    allow_replication: bool = False,
 ) -> _native.Engine:
     if url.lower().startswith("sqlite:") and not _SHARES_SQLITE:
         _native.isolate_sqlite_locks()
-    return _native.Engine(url, table, config, is_temporary)
+    return _native.Engine(url, table, config, is_temporary, allow_replication)
 
 
 def _probe_sqlite() -> bool:

@@ -42,19 +42,27 @@ def _is_rowqs(name: str, schema: str | None, tables: tuple[str, ...]) -> bool:
     return name.startswith("rowq_") or name in tables or f"{schema}.{name}" in tables
 
 
-def migrate(table: str = "rowq_jobs", *, order: str | None = None) -> None:
+def migrate(
+    table: str = "rowq_jobs", *, order: str | None = None, allow_replication: bool = False
+) -> None:
     """Creates a missing job table, and creates or upgrades the control tables. Safe to repeat.
 
     Call it in a revision's `upgrade()`, and in a new revision after each upgrade of rowq. It uses
     Alembic's connection, or with `--sql` prints the statements. Raises `ConfigError` for a database
-    that rowq does not support. `order` is that of the `App`.
+    that rowq does not support, and without `allow_replication` if a PostgreSQL publication would
+    include a new table. `order` is that of the `App`.
     """
     context = op.get_context()
     scheme = "mariadb" if getattr(context.dialect, "is_mariadb", False) else context.dialect.name
     if scheme not in ("postgresql", "mysql", "mariadb", "sqlite"):
         raise ConfigError(f"rowq does not support {scheme}: keep its tables in another database")
     url = "sqlite::memory:" if scheme == "sqlite" else f"{scheme}://unused@localhost/unused"
-    statements = Connector(url, table=table, order=order).migration_sql()
+    connector = Connector(url, table=table, order=order, allow_replication=allow_replication)
+    if not context.as_sql and (check := connector._new_engine(url).replication_check()):
+        found = op.get_bind().exec_driver_sql(check, None, {"no_parameters": True})
+        if problem := found.scalar():
+            raise ConfigError(problem)
+    statements = connector.migration_sql()
     for statement in statements if context.as_sql else _still_needed(statements, table):
         op.execute(statement.replace(":", r"\:"))  # a colon would start a parameter
 

@@ -89,6 +89,20 @@ def url(server, tmp_path, monkeypatch):
 
 
 @pytest.fixture
+def publication(url):
+    """Publishes the test's PostgreSQL schema. Returns a function that counts its tables."""
+    with pytest.importorskip("psycopg").connect(url, autocommit=True) as connection:
+        if connection.info.server_version < 150_000:
+            pytest.skip("publications of schemas need PostgreSQL 15")
+        (name,) = connection.execute("SELECT current_schema()").fetchone()
+        connection.execute(f'CREATE PUBLICATION "{name}" FOR TABLES IN SCHEMA "{name}"')
+        yield lambda: connection.execute(
+            "SELECT count(*) FROM pg_publication_tables WHERE pubname = %s", [name]
+        ).fetchone()[0]
+        connection.execute(f'DROP PUBLICATION "{name}"')
+
+
+@pytest.fixture
 def app(url):
     with contextlib.closing(rowq.App()) as made:
         yield made

@@ -22,9 +22,9 @@ def engine(server, url):
     return sqlalchemy.create_engine(sqlalchemy_url(url, driver), poolclass=sqlalchemy.NullPool)
 
 
-def online(connection, *table):
+def online(connection, *table, **options):
     with Operations.context(MigrationContext.configure(connection)):
-        migrate(*table)
+        migrate(*table, **options)
 
 
 def offline(connection, *table):
@@ -72,6 +72,18 @@ def test_a_repeated_migration_does_not_wait_for_a_push(engine, app):
         app.external("task").using(connection=pushing, unique_key="k", keep_result=True).push()
         migrating.exec_driver_sql("SET lock_timeout = '1s'")
         online(migrating, migrating.scalar(sqlalchemy.func.current_schema()) + ".rowq_jobs")
+
+
+@on("postgres")
+def test_a_migration_creates_published_tables_only_if_that_is_allowed(engine, publication):
+    with engine.begin() as connection, pytest.raises(rowq.ConfigError, match="allow_replication"):
+        online(connection)
+    assert publication() == 0
+    with engine.begin() as connection:
+        online(connection, allow_replication=True)
+        online(connection)
+        offline(connection, "mail")
+    assert publication() > 0
 
 
 def test_the_tables_of_release_0_10_are_upgraded(engine):

@@ -107,6 +107,14 @@ def test_the_options_of_connections_reach_the_migration_the_worker_and_the_cli(u
     assert "hook failed" in manage("rowq", "stats", status=1)
 
 
+@on("postgres")
+def test_a_migration_creates_published_tables_only_if_that_is_allowed(publication):
+    assert "allow_replication" in manage("migrate", "rowq", status=1)
+    configure("TASKS['default']['OPTIONS'] = {'ALLOW_REPLICATION': True}")
+    manage("migrate", "rowq")
+    manage("rowq", "stats")
+
+
 def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():
     play("contend_for_sqlite")
 

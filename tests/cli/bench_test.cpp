@@ -163,6 +163,8 @@ TEST_P(BenchOnPostgres, refuses_a_table_that_logical_replicas_would_get) {
     EXPECT_EQ(ended.status, 1);
     expect_text(ended.err, "the publication everything");
     EXPECT_TRUE(leftovers().empty());
+    const auto agreed = run(brief + std::string("--claim lease --allow-replication"));
+    EXPECT_EQ(agreed.status, 0) << agreed.err;
 }
 
 TEST_P(BenchOnSqlite, never_opens_the_given_file) {

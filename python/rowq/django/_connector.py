@@ -43,6 +43,7 @@ class DjangoConnector(rowq.Connector):
             table=table_in(self.options)[1],
             order=self.options.get("ORDER"),
             create_tables=False,
+            allow_replication=self.options.get("ALLOW_REPLICATION", False),
             **connection_options(self.options),
         )
 

@@ -38,7 +38,10 @@ class TestQueue:
         self._app = app
         self._queues = set(queues)
         config = Connector(order=app.connector._config.order)._config
-        self._engine = new_engine(db, "rowq_jobs", is_temporary=True, config=config)
+        allowed = app.connector._allow_replication
+        self._engine = new_engine(
+            db, "rowq_jobs", is_temporary=True, config=config, allow_replication=allowed
+        )
         self._engine.open(True)
         self._worker: InlineWorker | None = None
         self._errors: list[BaseException] = []

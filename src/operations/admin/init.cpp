@@ -204,6 +204,23 @@ void warn_about_setup(Broker& broker, const std::string& table) {
     }
 }
 
+// The broker owns the database, and outlives the call that uses the result.
+detail::control::Schema control_schema(
+    Broker& broker, std::string_view table,
+    std::chrono::milliseconds lock_timeout = default_lock_timeout) {
+    return {*detail::database_of(broker).lock(), table, lock_timeout};
+}
+
+// PostgreSQL replicates the rows of a new table, but not its definition.
+void refuse_published_tables(detail::control::Schema schema, bool with_job_table) {
+    const auto query = schema.statements().select_replication_problem(with_job_table);
+    if (query.empty()) return;
+    if (const auto found = schema.read(query); found.rows() > 0)
+        throw Error(
+            ErrorCode::invalid_config, as_text(found.at(0, 0)).value_or(""),
+            {.cause = ErrorCause::replication});
+}
+
 // Returns the options that describe the table as it is.
 detail::sql::InitOptions set_up_table(
     Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout,
@@ -214,6 +231,8 @@ detail::sql::InitOptions set_up_table(
     if (options.distributed && database->kind() != detail::db::Kind::postgres)
         throw Error(ErrorCode::invalid_config, "a distributed table needs PostgreSQL with Citus")
             .at(options.name, "");
+    if (!options.allow_replication)
+        refuse_published_tables(control_schema(broker, options.name, lock_timeout), true);
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
     const bool is_new =
         (upgrades || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
@@ -223,13 +242,6 @@ detail::sql::InitOptions set_up_table(
     warn_about_setup(broker, options.name);
     if (is_new || !(upgrades || options.key_index)) return result.existing;
     return detail::admin::upgrade_table(*database, wanted, lock_timeout);
-}
-
-// The broker owns the database, and outlives the call that uses the result.
-detail::control::Schema control_schema(
-    Broker& broker, std::string_view table,
-    std::chrono::milliseconds lock_timeout = default_lock_timeout) {
-    return {*detail::database_of(broker).lock(), table, lock_timeout};
 }
 
 } // namespace
@@ -264,6 +276,8 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
         sql.control_tables.push_back(control.insert_own_lock_key_if_new());
     sql.registration.push_back(control.mark_registration());
     if (options.order == Ordering::none) sql.registration.push_back(control.register_no_order());
+    if (!options.allow_replication)
+        sql.replication_check = control.select_replication_problem(true);
     return sql;
 }
 
@@ -342,6 +356,7 @@ std::vector<std::vector<Value>> run_sql(Broker& broker, const std::string& state
 
 MigrateResult migrate(Broker& broker, const MigrateOptions& options) {
     auto schema = control_schema(broker, options.table, options.lock_timeout);
+    if (!options.allow_replication) refuse_published_tables(schema, false);
     auto result = detail::control::migrate(schema);
     detail::control::shut_out_old_versions(schema);
     warn_about_setup(broker, options.table);

@@ -204,10 +204,41 @@ std::string ControlSql::locate(std::string_view control_table) const {
             "SELECT {}, ({})", text_or_null(schema_), select_if_exists(control_table));
     return fmt::format(
         "SELECT name, has_table_privilege(to_regclass(quote_ident(name) || '.{}'), 'SELECT')"
-        " FROM (SELECT CAST(COALESCE({}, (SELECT nspname FROM pg_namespace n JOIN pg_class c"
-        " ON c.relnamespace = n.oid WHERE c.oid = to_regclass({})), current_schema()) AS text)"
-        " AS name) AS rowq_schema",
-        control_table, text_or_null(schema_), literal(qualified(relation_)));
+        " FROM (SELECT {} AS name) AS rowq_schema",
+        control_table, postgres_schema_name());
+}
+
+std::string ControlSql::postgres_schema_name() const {
+    return fmt::format(
+        "CAST(COALESCE({}, (SELECT nspname FROM pg_namespace n JOIN pg_class c"
+        " ON c.relnamespace = n.oid WHERE c.oid = to_regclass({})), current_schema()) AS text)",
+        text_or_null(schema_), literal(qualified(relation_)));
+}
+
+// pg_publication_namespace lists the publications FOR TABLES IN SCHEMA, but a server before version 15
+// would reject a query that reads it. Each of its rows depends on its schema and its publication, so
+// pg_depend has the same facts. A user who may not create tables cannot harm a replica.
+std::string ControlSql::select_replication_problem(bool with_job_table) const {
+    if (kind_ != db::Kind::postgres) return {};
+    std::vector<std::string> tables;
+    if (with_job_table) tables.push_back("(0, " + literal(relation_) + ")");
+    for (const auto& step : migrations())
+        tables.push_back(fmt::format("({}, {})", step.version, literal(step.table)));
+    return fmt::format(
+        "SELECT 'the publication ' || CAST(p.pubname AS text) || ' would include the new table '"
+        " || CAST(s.nspname AS text) || '.' || wanted.name || ', and a logical replica that lacks"
+        " a published table stops applying all changes: use a database or schema that is not"
+        " published, or list your own tables in the publication, or create the same tables on each"
+        " subscriber and then agree with allow_replication (--allow-replication)'"
+        " FROM pg_publication p, pg_namespace s, (VALUES {}) AS wanted (step, name)"
+        " WHERE s.nspname = {} AND has_schema_privilege(s.oid, 'CREATE')"
+        " AND NOT EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = s.oid AND relname = wanted.name)"
+        " AND (p.puballtables OR EXISTS (SELECT 1 FROM pg_depend a JOIN pg_depend b"
+        " USING (classid, objid) WHERE classid = to_regclass('pg_catalog.pg_publication_namespace')"
+        " AND a.refclassid = to_regclass('pg_catalog.pg_namespace') AND a.refobjid = s.oid"
+        " AND b.refclassid = to_regclass('pg_catalog.pg_publication') AND b.refobjid = p.oid))"
+        " ORDER BY wanted.step, p.pubname LIMIT 1",
+        joined(tables, ", "), postgres_schema_name());
 }
 
 std::optional<std::string> ControlSql::require_job_table_schema() const {

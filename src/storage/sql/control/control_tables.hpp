@@ -61,6 +61,9 @@ public:
     // For scripts, which cannot use locate(): a statement that fails if unqualified DDL would create
     // tables in another schema than the job table's. Empty if that cannot happen.
     [[nodiscard]] std::optional<std::string> require_job_table_schema() const;
+    // Selects an error message if a publication would include a missing control table, or with
+    // `with_job_table` the missing job table. Empty on databases that have no publications.
+    [[nodiscard]] std::string select_replication_problem(bool with_job_table) const;
     [[nodiscard]] std::string select_versions() const;
     // Selects the name of each visible table that starts with "rowq", and whether it has its
     // primary key. Only PostgreSQL's restores add that later.
@@ -105,6 +108,7 @@ public:
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
 
 private:
+    [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
     [[nodiscard]] std::string mark_registrations() const;
     [[nodiscard]] std::string select_unlisted_tables() const;
     [[nodiscard]] bool is_mysql() const noexcept;

@@ -15,6 +15,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -210,9 +212,62 @@ ShellHandler shell_handler(
          options.handler.with_parents}};
 }
 
+// A URL and the certificates to trust there. Both are empty for a command.
+using EndpointKey = std::pair<std::optional<std::string>, std::optional<std::string>>;
+
+EndpointKey endpoint_key(const Config::JobOptions& options) {
+    if (options.handler.exec) return {};
+    return {options.handler.post, options.handler.ca_file};
+}
+
+// The endpoints of one subscription. If all its jobs need the same one, an outage stops its claims and
+// leaves the backlog untouched. Otherwise the claims go on, for the sake of the other kinds.
+class Endpoints {
+public:
+    explicit Endpoints(const Config::Subscription& subscription) {
+        std::set<EndpointKey> keys;
+        const auto handlers = all_job_options(subscription);
+        for (const auto& one : handlers) keys.insert(endpoint_key(one));
+        stops_claims_ = keys.size() == 1;
+        for (const auto& one : handlers) try {
+                if (!one.handler.exec && !all_.contains(endpoint_key(one)))
+                    all_[endpoint_key(one)] = std::make_shared<post::Reachability>(
+                        one.handler.post.value(), one.handler.ca_file, stops_claims_);
+            } catch (const UsageError& error) {
+                reject_options(one, error.what());
+            }
+    }
+
+    [[nodiscard]] const std::shared_ptr<post::Reachability>& of(
+        const Config::JobOptions& options) const {
+        return all_.at(endpoint_key(options));
+    }
+
+    Subscription report_to(Subscription subscription) const {
+        if (all_.empty()) return subscription;
+        const auto problems = [all = all_] {
+            std::string text;
+            for (const auto& entry : all) {
+                if (const auto problem = entry.second->problem(); !problem.empty())
+                    text += (text.empty() ? "" : "; ") + problem;
+            }
+            return text;
+        };
+        subscription.destination_error(problems);
+        if (!stops_claims_) return subscription;
+        return subscription.readiness_check([problems] {
+            if (const auto text = problems(); !text.empty()) throw Error(ErrorCode::connect, text);
+        });
+    }
+
+private:
+    std::map<EndpointKey, std::shared_ptr<post::Reachability>> all_;
+    bool stops_claims_ = false;
+};
+
 JobHandler command_or_endpoint(
-    const WorkSubscription& work, const Config::JobOptions& options,
-    const HandlerContext& context) try {
+    const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
+    const Endpoints& endpoints) try {
     if (options.handler.exec)
         return [shell = shell_handler(work, options, context)](
                    const auto& payload, const auto& job) { return shell.run(payload, job); };
@@ -221,7 +276,8 @@ JobHandler command_or_endpoint(
         .table = std::string(work.table.name()),
         .timeout = options.timeout,
         .grace = context.grace,
-        .is_stopping = context.is_stopping});
+        .is_stopping = context.is_stopping,
+        .reachability = endpoints.of(options)});
     return [endpoint](const auto& payload, const auto& job) {
         return endpoint->run(payload ? *payload : std::string_view(), job);
     };
@@ -230,9 +286,9 @@ JobHandler command_or_endpoint(
 }
 
 JobHandler job_handler(
-    const WorkSubscription& work, const Config::JobOptions& options,
-    const HandlerContext& context) {
-    auto handler = command_or_endpoint(work, options, context);
+    const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
+    const Endpoints& endpoints) {
+    auto handler = command_or_endpoint(work, options, context, endpoints);
     if (!options.handler.with_parents) return handler;
     return [handler, is_row = work.options.row_json](
                const ShellHandler::Payload& payload, const Delivery& job) {
@@ -282,10 +338,11 @@ Subscription add_subscription(
     auto& options = work.options;
     for (const auto& one : all_job_options(options)) check_job_options(work, one);
     if (!work.table.has(Role::payload)) options.row_json = true;
+    const Endpoints endpoints(options);
     const auto subscribe = [&, table = table_to_read(work)](const auto& handler, auto codec) {
-        return without_timeout(options).apply_to(
+        return endpoints.report_to(without_timeout(options).apply_to(
             options.all_queues ? broker.subscribe(table, all_queues, handler, codec)
-                               : broker.subscribe(table, options.queue, handler, codec));
+                               : broker.subscribe(table, options.queue, handler, codec)));
     };
     if (options.batch) {
         const auto run_batch = [shell = shell_handler(work, options, context)](
@@ -295,11 +352,13 @@ Subscription add_subscription(
         };
         return subscribe(run_batch, Utf8Text{});
     }
-    if (options.kinds.empty()) return subscribe(job_handler(work, options, context), nullptr);
+    if (options.kinds.empty())
+        return subscribe(job_handler(work, options, context, endpoints), nullptr);
     Kinds kinds;
     for (const auto& kind : options.kinds)
-        without_timeout(kind).apply_to(kinds.add(kind.name, job_handler(work, kind, context)));
-    if (has_handler(options)) kinds.otherwise(job_handler(work, options, context));
+        without_timeout(kind).apply_to(
+            kinds.add(kind.name, job_handler(work, kind, context, endpoints)));
+    if (has_handler(options)) kinds.otherwise(job_handler(work, options, context, endpoints));
     return subscribe(kinds, nullptr);
 }
 

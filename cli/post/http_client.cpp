@@ -51,6 +51,12 @@ struct Transfer {
         return 0;
     }
 
+    // libcurl calls this before it sends a request, on a new connection or on one that it reuses.
+    static int on_connected(void* self, char*, char*, int, int) {
+        static_cast<Transfer*>(self)->reply.connected = true;
+        return CURL_PREREQFUNC_OK;
+    }
+
     static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
         return static_cast<Transfer*>(self)->should_abort() ? 1 : 0;
     }
@@ -61,6 +67,24 @@ void set_curl_option(CURL* handle, CURLoption option, T value) {
     if (const CURLcode code = curl_easy_setopt(handle, option, value); code != CURLE_OK)
         throw std::runtime_error(fmt::format(
             "libcurl rejects option {}: {}", static_cast<int>(option), curl_easy_strerror(code)));
+}
+
+// Fills in the transfer's reply, apart from its status.
+void perform_transfer(CURL* handle, Transfer& transfer) {
+    std::array<char, CURL_ERROR_SIZE> error{};
+    for (const auto option :
+         {CURLOPT_PREREQDATA, CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_XFERINFODATA})
+        set_curl_option(handle, option, &transfer);
+    set_curl_option(handle, CURLOPT_ERRORBUFFER, error.data());
+    set_curl_option(handle, CURLOPT_NOPROGRESS, 0L);
+    const CURLcode code = curl_easy_perform(handle);
+    // libcurl may use these two while it closes the connection later.
+    set_curl_option(handle, CURLOPT_NOPROGRESS, 1L);
+    set_curl_option(handle, CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
+    if (code == CURLE_OK) return;
+    transfer.reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
+    transfer.reply.timed_out = code == CURLE_OPERATION_TIMEDOUT;
+    transfer.reply.error = error[0] != '\0' ? error.data() : curl_easy_strerror(code);
 }
 
 auto curl_list_of(std::span<const std::string> lines) {
@@ -147,6 +171,10 @@ HttpClient::Handle HttpClient::take_handle() {
         idle_.pop_back();
         return handle;
     }
+    return new_handle();
+}
+
+HttpClient::Handle HttpClient::new_handle() const {
     Handle handle(curl_easy_init(), curl_easy_cleanup);
     if (!handle) throw std::bad_alloc();
     const auto set = [&](CURLoption option, auto value) {
@@ -156,6 +184,8 @@ HttpClient::Handle HttpClient::take_handle() {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_TCP_KEEPALIVE, 1L);
     set(CURLOPT_TIMEOUT_MS, std::max<long>(config_.timeout.count(), 1)); // 0 would mean none
+    set(CURLOPT_CONNECTTIMEOUT, static_cast<long>(connect_timeout.count()));
+    set(CURLOPT_PREREQFUNCTION, &Transfer::on_connected);
     set(CURLOPT_HEADERFUNCTION, &Transfer::on_header);
     set(CURLOPT_WRITEFUNCTION, &Transfer::on_body);
     set(CURLOPT_XFERINFOFUNCTION, &Transfer::on_progress);
@@ -173,7 +203,6 @@ Reply HttpClient::post(
     std::span<const std::string> headers, std::string_view body, std::size_t max_body,
     const std::function<bool()>& should_abort) {
     Transfer transfer{should_abort, max_body};
-    std::array<char, CURL_ERROR_SIZE> error{};
     const auto list = curl_list_of(headers);
     auto handle = take_handle();
     const auto set = [&](CURLoption option, auto value) {
@@ -182,28 +211,24 @@ Reply HttpClient::post(
     set(CURLOPT_HTTPHEADER, list.get());
     set(CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-    for (const auto option : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_XFERINFODATA})
-        set(option, &transfer);
-    set(CURLOPT_ERRORBUFFER, error.data());
-    set(CURLOPT_NOPROGRESS, 0L);
-    const CURLcode code = curl_easy_perform(handle.get());
-    // libcurl may use these two while it closes the connection later.
-    set(CURLOPT_NOPROGRESS, 1L);
-    set(CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
+    perform_transfer(handle.get(), transfer);
 
     Reply& reply = transfer.reply;
     curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &reply.status);
     if (reply.status < 200) reply.status = 0;
-    if (reply.status == 0 || code != CURLE_OK || !transfer.has_all_headers) {
-        reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
-        reply.timed_out = code == CURLE_OPERATION_TIMEDOUT;
-        reply.error = error[0] != '\0'   ? error.data()
-                      : code != CURLE_OK ? curl_easy_strerror(code)
-                                         : "the response ended before its final status and headers";
-    }
+    if (reply.error.empty() && (reply.status == 0 || !transfer.has_all_headers))
+        reply.error = "the response ended before its final status and headers";
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(handle));
     return std::move(reply);
+}
+
+std::string HttpClient::probe(const std::function<bool()>& should_abort) const {
+    Transfer transfer{should_abort, 0};
+    const auto handle = new_handle();
+    set_curl_option(handle.get(), CURLOPT_CONNECT_ONLY, 1L);
+    perform_transfer(handle.get(), transfer);
+    return transfer.reply.error;
 }
 
 } // namespace rowq::cli::post

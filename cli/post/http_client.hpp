@@ -18,6 +18,7 @@ struct Reply {
     std::string retry_after = {}; // the header's value
     std::string body = {};        // at most `max_body` bytes
     std::string error = {};       // why the response is missing or incomplete; otherwise empty
+    bool connected = false;       // if not, no part of the request was sent
     bool aborted = false;
     bool timed_out = false;
 };
@@ -32,6 +33,9 @@ public:
         std::chrono::milliseconds timeout; // for a whole request, including connecting
     };
 
+    // For resolving the name, and for the handshakes with the proxy and the server.
+    static constexpr std::chrono::seconds connect_timeout{10};
+
     // Throws UsageError unless the URL is a valid http or https URL.
     explicit HttpClient(Config config);
 
@@ -40,6 +44,9 @@ public:
         std::span<const std::string> headers, std::string_view body, std::size_t max_body,
         const std::function<bool()>& should_abort);
 
+    // Opens and closes a connection, and sends no request. Returns why that failed, or nothing.
+    [[nodiscard]] std::string probe(const std::function<bool()>& should_abort) const;
+
     // The credentials in the URL and in libcurl's proxy variables, in each form that may be sent.
     // These include the query's values and long parts of the path, where webhooks have their tokens.
     [[nodiscard]] std::vector<std::string> credentials() const;
@@ -47,6 +54,7 @@ public:
 private:
     using Handle = std::unique_ptr<void, void (*)(void*)>;
 
+    [[nodiscard]] Handle new_handle() const;
     [[nodiscard]] Handle take_handle();
 
     Config config_;

@@ -139,6 +139,8 @@ std::vector<std::string> PostHandler::secrets_of(std::span<const std::string> he
 
 // The stop token fires as soon as shutdown begins, but a request may use the grace period.
 Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
+    auto& reachability = *config_.reachability;
+    if (!reachability.problem().empty()) return snooze(reachability.next_delay());
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto headers = headers_of(body, delivery);
     const auto max_body = delivery.keeps_result() ? max_value_bytes + 1 : max_recorded_response;
@@ -152,6 +154,12 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     // stopping or the lease has expired in an outage.
     if (reply.aborted && delivery.stop_token().stop_requested())
         throw std::runtime_error("the request was aborted");
+    if (!reply.connected) {
+        if (reply.aborted) return snooze(std::chrono::seconds(0));
+        // Only the job that finds an outage has it logged and recorded.
+        if (reachability.connection_failed(reply.error)) delivery.set_error(reachability.problem());
+        return snooze(reachability.next_delay());
+    }
     // An endpoint may send its status first and fail later, so only a complete response counts.
     if (!reply.error.empty()) {
         const auto reason =

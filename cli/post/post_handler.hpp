@@ -2,6 +2,7 @@
 #pragma once
 
 #include "post/http_client.hpp"
+#include "post/reachability.hpp"
 #include "post/signing.hpp"
 
 #include <rowq/config.hpp>
@@ -10,6 +11,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -26,14 +28,16 @@ public:
         rowq::Config::Handler options;
         std::string table;
         std::optional<std::chrono::milliseconds> timeout;
-        std::chrono::milliseconds grace;   // time from the start of shutdown to the abort
-        std::function<bool()> is_stopping; // whether the broker is shutting down
+        std::chrono::milliseconds grace;            // time from the start of shutdown to the abort
+        std::function<bool()> is_stopping;          // whether the broker is shutting down
+        std::shared_ptr<Reachability> reachability; // shared by the kinds that use the endpoint
     };
 
     // Reads the files that the options name. Throws UsageError if an option is invalid.
     explicit PostHandler(Config config);
 
-    // Throws if the job was not delivered, so that the failure is logged and counted.
+    // Throws if the job was not delivered, so that the failure is logged and counted. Snoozes
+    // the job while the endpoint is unreachable.
     [[nodiscard]] Outcome run(std::string_view body, const Delivery& delivery);
 
 private:

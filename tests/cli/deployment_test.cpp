@@ -148,7 +148,7 @@ TEST_P(WorkDeployment, a_job_that_cannot_die_backs_off) {
 }
 
 TEST_P(WorkDeployment, attempts_end_at_25_unless_they_are_unlimited) {
-    folder.write("rowq.toml", "[[subscription]]\npost = 'http://127.0.0.1:1/'\n");
+    folder.write("rowq.toml", "[[subscription]]\nexec = 'false'\n");
     ends("seq 2 | rowq push --lines");
     session().run("UPDATE rowq_jobs SET attempt = 25");
     ends("rowq work --id 1 --config rowq.toml", 65);

@@ -1,8 +1,10 @@
 // rowq work --post against real servers, and its rules without I/O.
+#include "cli/http_client.hpp"
 #include "cli/program_fixture.hpp"
 #include "global_options.hpp"
 #include "http/server.hpp"
 #include "post/header_fields.hpp"
+#include "post/reachability.hpp"
 #include "post/response_rules.hpp"
 #include "post/signing.hpp"
 #include "support/gate.hpp"
@@ -85,6 +87,16 @@ TEST(PostRules, keep_idempotency_keys_the_same_across_versions) {
     EXPECT_NE(cli::post::idempotency_key({"ab", "c"}), cli::post::idempotency_key({"a", "bc"}));
 }
 
+TEST(PostRules, spread_the_returns_of_waiting_jobs) {
+    const auto start = cli::post::ReturnPacer::Time() + 1h;
+    cli::post::ReturnPacer pacer;
+    EXPECT_EQ(pacer.next_delay(start, start), 1s);
+    EXPECT_EQ(pacer.next_delay(start, start), 1'020ms);
+    EXPECT_EQ(pacer.next_delay(start, start + 1min), 30s);
+    for (int job = 0; job < 20'000; ++job) ASSERT_LE(pacer.next_delay(start, start + 1min), 5min);
+    EXPECT_EQ(pacer.next_delay(start, start + 1h), 5min);
+}
+
 // The server's answer depends on the payload.
 class Posting : public CliTest {
 protected:
@@ -121,6 +133,19 @@ protected:
     void open_faulty_endpoint() {
         folder.write("up", "");
         EXPECT_TRUE(eventually_says("port", 2));
+    }
+    // Waits for a worker with --listen, which logs to the file `log`, to answer /readyz like this.
+    [[nodiscard]] bool eventually_probes(int status, std::string_view words = "") const {
+        if (!eventually_logs("listening on")) return false;
+        const auto line = lines("log").front();
+        const auto port = static_cast<std::uint16_t>(std::stoi(line.substr(line.rfind(':') + 1)));
+        return eventually(
+            soon,
+            [&] {
+                const auto reply = http_round_trip(port, "GET /readyz HTTP/1.1\r\nHost: x\r\n\r\n");
+                return reply.status == status && has(reply.body, words);
+            },
+            50ms);
     }
     void TearDown() override { answer.open(); }
 
@@ -259,18 +284,90 @@ TEST_P(PostingOnce, honours_retry_after) {
     }));
 }
 
-TEST_P(PostingOnce, retries_after_a_timeout_or_a_refused_connection_without_revealing_credentials) {
+TEST_P(PostingOnce, uses_an_attempt_for_a_timeout) {
     push("slow");
-    const auto timed_out = run(post("--drain --json --timeout 50ms --max-attempts 1"));
+    const auto timed_out = run(post("--drain --json --timeout 500ms --max-attempts 1"));
     EXPECT_TRUE(has(timed_out.out, R"("event":"timed_out")")) << timed_out.out;
     EXPECT_TRUE(has(timed_out.err, "no HTTP response")) << timed_out.err;
+    EXPECT_EQ(jobs_where("failed_at IS NOT NULL"), 1);
+}
+
+TEST_P(Posting, leaves_a_backlog_alone_while_the_endpoint_refuses_connections) {
+    const auto to = start_faulty_endpoint();
+    ASSERT_EQ(run("seq 200 | rowq push --quiet --lines").status, 0);
+    const auto worker = start(post("--max-attempts 1 --workers 2 --listen 127.0.0.1:0 2>log", to));
+    ASSERT_TRUE(eventually_probes(503, "cannot claim: the HTTP endpoint is unreachable"));
+    EXPECT_EQ(jobs_where("failed_at IS NULL"), 200);
+    EXPECT_TRUE(lines("requests").empty());
+    open_faulty_endpoint();
+    ASSERT_TRUE(eventually([&] { return jobs_where("1 = 1") == 0; }));
+    EXPECT_TRUE(eventually_probes(200));
+    EXPECT_EQ(lines("requests").size(), 200U);
+    EXPECT_LT(session().number("SELECT count(*) FROM rowq_history"), 250);
+    EXPECT_LT(lines("log").size(), 50U);
+}
+
+TEST_P(PostingOnce, is_ready_again_after_an_outage_without_any_job) {
+    const auto to = start_faulty_endpoint();
     push("fine");
-    const auto refused =
-        run(post("--drain -v --max-attempts 2", "http://ada:hunter2@127.0.0.1:1/?token=hunter2"));
-    EXPECT_TRUE(has(refused.err, "1 retried, 1 dead")) << refused.err;
-    EXPECT_FALSE(has(refused.err, "timed out")) << refused.err;
-    EXPECT_TRUE(has(errors_of("fine"), "no HTTP response"));
-    EXPECT_FALSE(has(refused.err + errors_of("fine"), "hunter2"));
+    const auto worker = start(post("--listen 127.0.0.1:0 2>log", to));
+    ASSERT_TRUE(eventually_probes(503, "unreachable"));
+    ASSERT_EQ(run("rowq delete 1").status, 0);
+    open_faulty_endpoint();
+    EXPECT_TRUE(eventually_probes(200));
+    EXPECT_TRUE(lines("requests").empty());
+}
+
+TEST_P(PostingOnce, runs_other_kinds_while_one_endpoint_is_unreachable) {
+    folder.write(
+        "rowq.toml", "[[subscription]]\nmax_attempts = 1\npost = '" + start_faulty_endpoint() +
+                         "'\n[[subscription.kind]]\nname = 'healthy'\npost = '" + url() + "'\n");
+    ASSERT_EQ(run("seq 20 | rowq push --quiet --lines").status, 0);
+    const auto worker =
+        start("exec env no_proxy='*' rowq work --config rowq.toml --listen 127.0.0.1:0 2>log");
+    ASSERT_TRUE(eventually_probes(503, "unreachable"));
+    push("--kind healthy fine");
+    ASSERT_TRUE(eventually([&] { return jobs_where("kind = 'healthy'") == 0; }));
+    EXPECT_EQ(jobs_where("failed_at IS NULL"), 20);
+    EXPECT_EQ(jobs_where("errors IS NOT NULL"), 1);
+    open_faulty_endpoint();
+    EXPECT_TRUE(eventually([&] { return jobs_where("1 = 1") == 0; }));
+    EXPECT_TRUE(eventually_probes(200));
+}
+
+TEST_P(PostingOnce, uses_no_attempt_and_reveals_no_credential_if_it_cannot_connect) {
+    // A socket that accepts nothing never answers a TLS handshake.
+    folder.write("mute.py", R"(
+import signal, socket
+server = socket.create_server(("127.0.0.1", 0))
+print(server.getsockname()[1], flush=True)
+signal.pause()
+)");
+    const auto mute = start("exec python3 mute.py >port");
+    ASSERT_TRUE(eventually_says("port", 1));
+    push("fine");
+    const auto once = [&](const std::string& proxy, const std::string& to) {
+        const auto ended =
+            run("env -u no_proxy -u NO_PROXY " + proxy +
+                " rowq work --id 1 --max-attempts 1 --timeout 500ms --post '" + to + "'");
+        EXPECT_EQ(ended.status, 8) << to << ended.err;
+        EXPECT_TRUE(has(ended.err, "unreachable")) << to << ended.err;
+        EXPECT_FALSE(has(ended.err + errors_of("fine"), "hunter2"));
+    };
+    once("no_proxy='*'", "http://ada:hunter2@127.0.0.1:1/?token=hunter2");
+    once("no_proxy='*'", "http://endpoint.invalid");
+    once("no_proxy='*'", "https://127.0.0.1:" + lines("port").at(0));
+    once("http_proxy=http://ada:hunter2@127.0.0.1:1", url());
+    once("https_proxy=" + url(), "https://endpoint.invalid"); // which opens no tunnel
+    EXPECT_EQ(jobs_where("attempt = 1 AND failed_at IS NULL"), 1);
+}
+
+TEST_P(PostingOnce, frees_the_slot_of_a_request_that_outlasts_its_timeout) {
+    ASSERT_EQ(run("rowq limit --queue default --concurrency 1").status, 0);
+    push("slow");
+    push("slow");
+    ASSERT_EQ(run(post("--drain --workers 2 --timeout 500ms --max-attempts 1")).status, 0);
+    EXPECT_TRUE(eventually([&] { return requests().size() == 2; })); // and neither has returned
 }
 
 TEST_P(PostingOnce, lets_a_request_use_the_grace_period_and_then_releases_its_job) {
@@ -323,19 +420,19 @@ server.serve_forever()
     const auto server = start("exec python3 server.py >port");
     ASSERT_TRUE(eventually_says("port", 1));
     const auto deliver = [&](const std::string& host, const std::string& options) {
-        return run(post(
-            "--drain --max-attempts 1 " + options, "https://" + host + ":" + lines("port").at(0)));
+        return run(
+            post("--max-attempts 1 " + options, "https://" + host + ":" + lines("port").at(0)));
     };
     push("untrusted");
-    EXPECT_EQ(deliver("127.0.0.1", "").status, 0);
+    EXPECT_EQ(deliver("127.0.0.1", "--id 1").status, 8);
     push("misnamed");
-    EXPECT_EQ(deliver("localhost", "--ca-file cert.pem").status, 0);
+    EXPECT_EQ(deliver("localhost", "--id 2 --ca-file cert.pem").status, 8);
     for (const char* payload : {"untrusted", "misnamed"})
         EXPECT_TRUE(has(errors_of(payload), "certificate")) << errors_of(payload);
     EXPECT_TRUE(lines("clients").empty());
 
-    ASSERT_EQ(run("seq 3 | rowq push --quiet --lines").status, 0);
-    const auto trusted = deliver("127.0.0.1", "--ca-file cert.pem");
+    push("third");
+    const auto trusted = deliver("127.0.0.1", "--drain --ca-file cert.pem");
     ASSERT_EQ(lines("clients").size(), 3U) << trusted.err;
     EXPECT_EQ(lines("clients").front(), lines("clients").back());
 }

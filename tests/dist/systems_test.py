@@ -155,7 +155,7 @@ class OnMinimalDebian:
             server.bodies = []
             server.socket = server_context().wrap_socket(server.socket, server_side=True)
             threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-            self.shell(f"rm -f app.db*; {rowq} init; {rowq} push 7; {rowq} work --drain --max-attempts 1 "
+            self.shell(f"rm -f app.db*; {rowq} init; {rowq} push 7; {rowq} work --id 1 "
                        f"--post https://server.test:{server.server_port}/", check=False, **variables)
             server.shutdown()
         return server.bodies == [b"7"]

@@ -525,7 +525,7 @@ Health BrokerCore::health() const {
                 fmt::format("{} cannot settle: {}", one.subscription, one.settlement_error));
         if (!one.destination_error.empty())
             problems.push_back(
-                fmt::format("{} cannot publish: {}", one.subscription, one.destination_error));
+                fmt::format("{} cannot deliver: {}", one.subscription, one.destination_error));
     }
     for (const auto& agent : agents_) {
         if (const auto error = agent.error(); !error.empty())

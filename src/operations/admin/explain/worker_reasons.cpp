@@ -81,8 +81,8 @@ void add_unavailable_destination(const Situation& at, Reasons& reasons) {
         if (problem.code != "destination_unavailable") continue;
         reasons.push_back(
             {problem.code,
-             "A destination of this queue's relay takes no messages. The jobs for it wait, and use no attempts.",
-             "Fix the error at the message broker. The relay keeps trying.",
+             "A relay's destination or an HTTP endpoint of this queue is unavailable. The jobs for it wait, and use no attempts.",
+             "Fix the error at the message broker or the endpoint. The worker keeps trying.",
              {{"error", problem.message}, {"worker", problem.worker}}});
     }
 }

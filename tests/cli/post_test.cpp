@@ -123,6 +123,13 @@ protected:
     static bool has(const std::string& text, std::string_view part) {
         return text.find(part) != std::string::npos;
     }
+    void create_certificate() const {
+        ASSERT_EQ(
+            run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test "
+                "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")
+                .status,
+            0);
+    }
     // Returns the URL of a second endpoint, which refuses connections until open_faulty_endpoint().
     [[nodiscard]] std::string start_faulty_endpoint() {
         faulty_endpoint =
@@ -412,11 +419,7 @@ server.socket = tls.wrap_socket(server.socket, server_side=True)
 print(server.server_port, flush=True)
 server.serve_forever()
 )");
-    ASSERT_EQ(
-        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test "
-            "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")
-            .status,
-        0);
+    create_certificate();
     const auto server = start("exec python3 server.py >port");
     ASSERT_TRUE(eventually_says("port", 1));
     const auto deliver = [&](const std::string& host, const std::string& options) {
@@ -490,6 +493,35 @@ TEST_P(PostingOnce, retries_a_response_that_was_cut_off) {
         const auto ended = run(post("--drain --backoff 1ms..1ms --timeout " + timeout, to));
         EXPECT_TRUE(has(ended.err, "1 done, 0 dropped, 1 retried, 0 dead")) << fault << ended.err;
     }
+}
+
+TEST_P(PostingOnce, retries_an_http2_response_whose_stream_is_reset) {
+    folder.write("server.py", R"(
+import socket, ssl
+def frame(kind, flags, stream, data=b""):
+    return len(data).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + data
+DATA, HEADERS, RESET, SETTINGS, PING, STATUS_200, INTERNAL_ERROR = 0, 1, 3, 4, 6, b"\x88", b"\0\0\0\2"
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("cert.pem", "key.pem")
+tls.set_alpn_protocols(["h2"])
+server = socket.create_server(("127.0.0.1", 0))
+print(server.getsockname()[1], flush=True)
+client = tls.wrap_socket(server.accept()[0], server_side=True)
+client.sendall(frame(SETTINGS, 0, 0))
+received = b""
+while b"the payload" not in received: received += client.recv(4096)
+client.sendall(frame(HEADERS, 4, 1, STATUS_200) + frame(DATA, 0, 1, b"ok") + frame(PING, 0, 0, b"got 200?"))
+while b"got 200?" not in received: received += client.recv(4096)
+client.sendall(frame(RESET, 0, 1, INTERNAL_ERROR))
+while client.recv(4096): pass
+)");
+    create_certificate();
+    const auto server = start("exec python3 server.py >port");
+    ASSERT_TRUE(eventually_says("port", 1));
+    push("'the payload'");
+    const auto ended =
+        run(post("--id 1 --ca-file cert.pem", "https://127.0.0.1:" + lines("port").at(0)));
+    EXPECT_EQ(ended.status, 75) << ended.err;
 }
 
 TEST_P(PostingOnce, completes_a_job_only_with_the_chosen_statuses) {

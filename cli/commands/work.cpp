@@ -22,8 +22,8 @@ constexpr const char* work_footer =
     "and ROWQ_HEADERS in its environment. Exit status 0 completes the job and 65 makes it dead. Any\n"
     "other status retries it with backoff. For another outcome, write \"retry_after 5m\", \"snooze 5m\"\n"
     "or \"drop\" to the file $ROWQ_OUTCOME.\n"
-    "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and network errors retry it; any\n"
-    "other status makes it dead.\n"
+    "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and a missing or incomplete response\n"
+    "retry it; any other status makes it dead. While rowq cannot connect, jobs wait and use no attempts.\n"
     "If a job keeps its result, that is the command's standard output, or the response's body.\n"
     "With --id, rowq exits with 0 (done), 65 (dead), 75 (will be retried), 4 (no such unfinished job),\n"
     "5 (cannot be claimed), 6 (interrupted), 7 (dropped), 8 (snoozed) or 9 (waiting).\n"
@@ -125,6 +125,10 @@ void add_request_options(CLI::App& work, Config::Handler& handler) {
             "--header", handler.headers,
             "\"Name: value\", or @FILE with one per line; may be repeated")
         ->allow_extra_args(false)
+        ->needs("--post");
+    add_work_option(
+        work, "--success-statuses", handler.success_statuses,
+        "The statuses that complete a job, such as 201,204. Any other 2xx\nretries it. Default: 2xx")
         ->needs("--post");
     add_work_option(
         work, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's")

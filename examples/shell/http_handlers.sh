@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Posts a job to an endpoint that is down at first. Needs rowq on the PATH.
 set -euo pipefail
-rowq init -q
+rowq init --quiet
 # begin: post
 echo "whsec_$(openssl rand -base64 32)" >secret # the endpoint needs it too
 # end: post
@@ -17,3 +17,9 @@ rowq work --post "$url" --secret-file secret --workers 8 --backoff 100ms..1h --d
 # end: post
 
 [ "$(grep -c ada@example.org received)" = 1 ]
+
+rowq push '{"to": "bob@example.org"}'
+# begin: success
+rowq work --post "$url" --secret-file secret --success-statuses 204 --drain
+# end: success
+[ "$(grep -c bob@example.org received)" = 1 ]

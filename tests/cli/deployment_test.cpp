@@ -148,7 +148,7 @@ TEST_P(WorkDeployment, a_job_that_cannot_die_backs_off) {
 }
 
 TEST_P(WorkDeployment, attempts_end_at_25_unless_they_are_unlimited) {
-    folder.write("rowq.toml", "[[subscription]]\npost = 'http://127.0.0.1:1/'\n");
+    folder.write("rowq.toml", "[[subscription]]\nexec = 'false'\n");
     ends("seq 2 | rowq push --lines");
     session().run("UPDATE rowq_jobs SET attempt = 25");
     ends("rowq work --id 1 --config rowq.toml", 65);
@@ -159,7 +159,7 @@ TEST_P(WorkDeployment, attempts_end_at_25_unless_they_are_unlimited) {
 
 TEST_P(WorkDeployment, paths_start_at_the_file) {
     ends(
-        "mkdir -p 'a%?/sub' && cd a%* && echo 'basename $PWD; rowq push -q --queue next x' >run && chmod +x run");
+        "mkdir -p 'a%?/sub' && cd a%* && echo 'basename $PWD; rowq push --quiet --queue next x' >run && chmod +x run");
     folder.write("a%?/rowq.toml", R"(
 db = "sqlite:own.db"
 [[subscription]]
@@ -168,8 +168,8 @@ kind = [{ name = "k", exec = "../run", cwd = "sub" }]
 )");
     EXPECT_EQ(
         ends(
-            "unset ROWQ_DB; export ROWQ_CONFIG='a%?/rowq.toml'; rowq init -q && rowq push -q x && "
-            "rowq push -q --kind k x && rowq work --drain && test -f a%?/own.db",
+            "unset ROWQ_DB; export ROWQ_CONFIG='a%?/rowq.toml'; rowq init --quiet && rowq push --quiet x && "
+            "rowq push --quiet --kind k x && rowq work --drain && test -f a%?/own.db",
             0, "2 done"),
         "a%?\nsub\n");
 }

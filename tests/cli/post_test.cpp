@@ -1,11 +1,14 @@
 // rowq work --post against real servers, and its rules without I/O.
+#include "cli/http_client.hpp"
 #include "cli/program_fixture.hpp"
 #include "global_options.hpp"
 #include "http/server.hpp"
 #include "post/header_fields.hpp"
+#include "post/reachability.hpp"
 #include "post/response_rules.hpp"
 #include "post/signing.hpp"
 #include "support/gate.hpp"
+#include "support/paths.hpp"
 
 #include <mutex>
 #include <set>
@@ -18,15 +21,19 @@ constexpr const char* webhook_secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 TEST(PostRules, classify_statuses) {
     using cli::post::StatusClass;
-    const auto retried = cli::post::parse_statuses(cli::post::default_retry_statuses).value();
+    const auto retried =
+        cli::post::parse_statuses(cli::post::default_retry_statuses, 300, 599).value();
+    const auto successful =
+        cli::post::parse_statuses(cli::post::default_success_statuses, 200, 299).value();
     for (const long status : {200, 204, 299})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::delivered);
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::delivered);
     for (const long status : {408, 409, 429, 500, 599})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::try_again);
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::try_again);
     for (const long status : {300, 307, 400, 401, 404, 499, 600})
-        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::rejected);
-    for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40"})
-        EXPECT_FALSE(cli::post::parse_statuses(list)) << list;
+        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::rejected);
+    for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40", "xxx"})
+        EXPECT_FALSE(cli::post::parse_statuses(list, 300, 599)) << list;
+    EXPECT_EQ(cli::post::classify_status(200, {204}, retried), StatusClass::try_again);
 }
 
 TEST(PostRules, parse_and_bound_retry_after) {
@@ -80,6 +87,16 @@ TEST(PostRules, keep_idempotency_keys_the_same_across_versions) {
     EXPECT_NE(cli::post::idempotency_key({"ab", "c"}), cli::post::idempotency_key({"a", "bc"}));
 }
 
+TEST(PostRules, spread_the_returns_of_waiting_jobs) {
+    const auto start = cli::post::ReturnPacer::Time() + 1h;
+    cli::post::ReturnPacer pacer;
+    EXPECT_EQ(pacer.next_delay(start, start), 1s);
+    EXPECT_EQ(pacer.next_delay(start, start), 1'020ms);
+    EXPECT_EQ(pacer.next_delay(start, start + 1min), 30s);
+    for (int job = 0; job < 20'000; ++job) ASSERT_LE(pacer.next_delay(start, start + 1min), 5min);
+    EXPECT_EQ(pacer.next_delay(start, start + 1h), 5min);
+}
+
 // The server's answer depends on the payload.
 class Posting : public CliTest {
 protected:
@@ -91,7 +108,7 @@ protected:
                work("--post '" + (to.empty() ? url() : to) + "' " + options);
     }
     void push(const std::string& arguments) const {
-        ASSERT_EQ(run("rowq push -q " + arguments).status, 0);
+        ASSERT_EQ(run("rowq push --quiet " + arguments).status, 0);
     }
     [[nodiscard]] std::vector<cli::http::Request> requests() const {
         const std::lock_guard lock(mutex_);
@@ -106,9 +123,41 @@ protected:
     static bool has(const std::string& text, std::string_view part) {
         return text.find(part) != std::string::npos;
     }
+    void create_certificate() const {
+        ASSERT_EQ(
+            run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test "
+                "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")
+                .status,
+            0);
+    }
+    // Returns the URL of a second endpoint, which refuses connections until open_faulty_endpoint().
+    [[nodiscard]] std::string start_faulty_endpoint() {
+        faulty_endpoint =
+            start("exec python3 '" + source_folder() + "/tests/cli/data/faulty_endpoint.py' >port");
+        EXPECT_TRUE(eventually_says("port", 1));
+        return "http://127.0.0.1:" + lines("port").at(0);
+    }
+    void open_faulty_endpoint() {
+        folder.write("up", "");
+        EXPECT_TRUE(eventually_says("port", 2));
+    }
+    // Waits for a worker with --listen, which logs to the file `log`, to answer /readyz like this.
+    [[nodiscard]] bool eventually_probes(int status, std::string_view words = "") const {
+        if (!eventually_logs("listening on")) return false;
+        const auto line = lines("log").front();
+        const auto port = static_cast<std::uint16_t>(std::stoi(line.substr(line.rfind(':') + 1)));
+        return eventually(
+            soon,
+            [&] {
+                const auto reply = http_round_trip(port, "GET /readyz HTTP/1.1\r\nHost: x\r\n\r\n");
+                return reply.status == status && has(reply.body, words);
+            },
+            50ms);
+    }
     void TearDown() override { answer.open(); }
 
     Gate answer;
+    std::unique_ptr<Program> faulty_endpoint;
 
 private:
     // Escapes slashes, as some JSON encoders do.
@@ -153,7 +202,8 @@ ROWQ_CASES(PostingOnce, cases_where([](const Case& c) {
 
 TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
     ASSERT_EQ(
-        run(R"(printf 'fine\nflaky\nmoved\nwrong\nchatty\n' | rowq push -q --lines)").status, 0);
+        run(R"(printf 'fine\nflaky\nmoved\nwrong\nchatty\n' | rowq push --quiet --lines)").status,
+        0);
     const auto ended = run(post("--drain --workers 2"));
     ASSERT_EQ(ended.status, 0) << ended.err;
     EXPECT_TRUE(has(ended.err, "3 done, 0 dropped, 1 retried, 2 dead")) << ended.err;
@@ -241,18 +291,90 @@ TEST_P(PostingOnce, honours_retry_after) {
     }));
 }
 
-TEST_P(PostingOnce, retries_after_a_timeout_or_a_refused_connection_without_revealing_credentials) {
+TEST_P(PostingOnce, uses_an_attempt_for_a_timeout) {
     push("slow");
-    const auto timed_out = run(post("--drain --json --timeout 50ms --max-attempts 1"));
+    const auto timed_out = run(post("--drain --json --timeout 500ms --max-attempts 1"));
     EXPECT_TRUE(has(timed_out.out, R"("event":"timed_out")")) << timed_out.out;
     EXPECT_TRUE(has(timed_out.err, "no HTTP response")) << timed_out.err;
+    EXPECT_EQ(jobs_where("failed_at IS NOT NULL"), 1);
+}
+
+TEST_P(Posting, leaves_a_backlog_alone_while_the_endpoint_refuses_connections) {
+    const auto to = start_faulty_endpoint();
+    ASSERT_EQ(run("seq 200 | rowq push --quiet --lines").status, 0);
+    const auto worker = start(post("--max-attempts 1 --workers 2 --listen 127.0.0.1:0 2>log", to));
+    ASSERT_TRUE(eventually_probes(503, "cannot claim: the HTTP endpoint is unreachable"));
+    EXPECT_EQ(jobs_where("failed_at IS NULL"), 200);
+    EXPECT_TRUE(lines("requests").empty());
+    open_faulty_endpoint();
+    ASSERT_TRUE(eventually([&] { return jobs_where("1 = 1") == 0; }));
+    EXPECT_TRUE(eventually_probes(200));
+    EXPECT_EQ(lines("requests").size(), 200U);
+    EXPECT_LT(session().number("SELECT count(*) FROM rowq_history"), 250);
+    EXPECT_LT(lines("log").size(), 50U);
+}
+
+TEST_P(PostingOnce, is_ready_again_after_an_outage_without_any_job) {
+    const auto to = start_faulty_endpoint();
     push("fine");
-    const auto refused =
-        run(post("--drain -v --max-attempts 2", "http://ada:hunter2@127.0.0.1:1/?token=hunter2"));
-    EXPECT_TRUE(has(refused.err, "1 retried, 1 dead")) << refused.err;
-    EXPECT_FALSE(has(refused.err, "timed out")) << refused.err;
-    EXPECT_TRUE(has(errors_of("fine"), "no HTTP response"));
-    EXPECT_FALSE(has(refused.err + errors_of("fine"), "hunter2"));
+    const auto worker = start(post("--listen 127.0.0.1:0 2>log", to));
+    ASSERT_TRUE(eventually_probes(503, "unreachable"));
+    ASSERT_EQ(run("rowq delete 1").status, 0);
+    open_faulty_endpoint();
+    EXPECT_TRUE(eventually_probes(200));
+    EXPECT_TRUE(lines("requests").empty());
+}
+
+TEST_P(PostingOnce, runs_other_kinds_while_one_endpoint_is_unreachable) {
+    folder.write(
+        "rowq.toml", "[[subscription]]\nmax_attempts = 1\npost = '" + start_faulty_endpoint() +
+                         "'\n[[subscription.kind]]\nname = 'healthy'\npost = '" + url() + "'\n");
+    ASSERT_EQ(run("seq 20 | rowq push --quiet --lines").status, 0);
+    const auto worker =
+        start("exec env no_proxy='*' rowq work --config rowq.toml --listen 127.0.0.1:0 2>log");
+    ASSERT_TRUE(eventually_probes(503, "unreachable"));
+    push("--kind healthy fine");
+    ASSERT_TRUE(eventually([&] { return jobs_where("kind = 'healthy'") == 0; }));
+    EXPECT_EQ(jobs_where("failed_at IS NULL"), 20);
+    EXPECT_EQ(jobs_where("errors IS NOT NULL"), 1);
+    open_faulty_endpoint();
+    EXPECT_TRUE(eventually([&] { return jobs_where("1 = 1") == 0; }));
+    EXPECT_TRUE(eventually_probes(200));
+}
+
+TEST_P(PostingOnce, uses_no_attempt_and_reveals_no_credential_if_it_cannot_connect) {
+    // A socket that accepts nothing never answers a TLS handshake.
+    folder.write("mute.py", R"(
+import signal, socket
+server = socket.create_server(("127.0.0.1", 0))
+print(server.getsockname()[1], flush=True)
+signal.pause()
+)");
+    const auto mute = start("exec python3 mute.py >port");
+    ASSERT_TRUE(eventually_says("port", 1));
+    push("fine");
+    const auto once = [&](const std::string& proxy, const std::string& to) {
+        const auto ended =
+            run("env -u no_proxy -u NO_PROXY " + proxy +
+                " rowq work --id 1 --max-attempts 1 --timeout 500ms --post '" + to + "'");
+        EXPECT_EQ(ended.status, 8) << to << ended.err;
+        EXPECT_TRUE(has(ended.err, "unreachable")) << to << ended.err;
+        EXPECT_FALSE(has(ended.err + errors_of("fine"), "hunter2"));
+    };
+    once("no_proxy='*'", "http://ada:hunter2@127.0.0.1:1/?token=hunter2");
+    once("no_proxy='*'", "http://endpoint.invalid");
+    once("no_proxy='*'", "https://127.0.0.1:" + lines("port").at(0));
+    once("http_proxy=http://ada:hunter2@127.0.0.1:1", url());
+    once("https_proxy=" + url(), "https://endpoint.invalid"); // which opens no tunnel
+    EXPECT_EQ(jobs_where("attempt = 1 AND failed_at IS NULL"), 1);
+}
+
+TEST_P(PostingOnce, frees_the_slot_of_a_request_that_outlasts_its_timeout) {
+    ASSERT_EQ(run("rowq limit --queue default --concurrency 1").status, 0);
+    push("slow");
+    push("slow");
+    ASSERT_EQ(run(post("--drain --workers 2 --timeout 500ms --max-attempts 1")).status, 0);
+    EXPECT_TRUE(eventually([&] { return requests().size() == 2; })); // and neither has returned
 }
 
 TEST_P(PostingOnce, lets_a_request_use_the_grace_period_and_then_releases_its_job) {
@@ -297,27 +419,23 @@ server.socket = tls.wrap_socket(server.socket, server_side=True)
 print(server.server_port, flush=True)
 server.serve_forever()
 )");
-    ASSERT_EQ(
-        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test "
-            "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")
-            .status,
-        0);
+    create_certificate();
     const auto server = start("exec python3 server.py >port");
     ASSERT_TRUE(eventually_says("port", 1));
     const auto deliver = [&](const std::string& host, const std::string& options) {
-        return run(post(
-            "--drain --max-attempts 1 " + options, "https://" + host + ":" + lines("port").at(0)));
+        return run(
+            post("--max-attempts 1 " + options, "https://" + host + ":" + lines("port").at(0)));
     };
     push("untrusted");
-    EXPECT_EQ(deliver("127.0.0.1", "").status, 0);
+    EXPECT_EQ(deliver("127.0.0.1", "--id 1").status, 8);
     push("misnamed");
-    EXPECT_EQ(deliver("localhost", "--ca-file cert.pem").status, 0);
+    EXPECT_EQ(deliver("localhost", "--id 2 --ca-file cert.pem").status, 8);
     for (const char* payload : {"untrusted", "misnamed"})
         EXPECT_TRUE(has(errors_of(payload), "certificate")) << errors_of(payload);
     EXPECT_TRUE(lines("clients").empty());
 
-    ASSERT_EQ(run("seq 3 | rowq push -q --lines").status, 0);
-    const auto trusted = deliver("127.0.0.1", "--ca-file cert.pem");
+    push("third");
+    const auto trusted = deliver("127.0.0.1", "--drain --ca-file cert.pem");
     ASSERT_EQ(lines("clients").size(), 3U) << trusted.err;
     EXPECT_EQ(lines("clients").front(), lines("clients").back());
 }
@@ -362,6 +480,70 @@ TEST_P(PostingOnce, retries_a_conflict_or_the_chosen_statuses) {
     push("flaky");
     EXPECT_TRUE(has(retrying("429"), "0 retried, 1 dead"));
     EXPECT_TRUE(has(retrying("200"), "rowq.toml:4:1: retry_statuses must list"));
+}
+
+TEST_P(PostingOnce, retries_a_response_that_was_cut_off) {
+    const auto to = start_faulty_endpoint();
+    open_faulty_endpoint();
+    for (const std::string fault :
+         {"short", "long", "--result long", "chunked", "headers", "interim", "rejected", "silent",
+          "reset", "stalled"}) {
+        push(fault);
+        const std::string timeout = fault == "stalled" ? "2s" : "1m";
+        const auto ended = run(post("--drain --backoff 1ms..1ms --timeout " + timeout, to));
+        EXPECT_TRUE(has(ended.err, "1 done, 0 dropped, 1 retried, 0 dead")) << fault << ended.err;
+    }
+}
+
+TEST_P(PostingOnce, retries_an_http2_response_whose_stream_is_reset) {
+    folder.write("server.py", R"(
+import socket, ssl
+def frame(kind, flags, stream, data=b""):
+    return len(data).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + data
+DATA, HEADERS, RESET, SETTINGS, PING, STATUS_200, INTERNAL_ERROR = 0, 1, 3, 4, 6, b"\x88", b"\0\0\0\2"
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("cert.pem", "key.pem")
+tls.set_alpn_protocols(["h2"])
+server = socket.create_server(("127.0.0.1", 0))
+print(server.getsockname()[1], flush=True)
+client = tls.wrap_socket(server.accept()[0], server_side=True)
+client.sendall(frame(SETTINGS, 0, 0))
+received = b""
+while b"the payload" not in received: received += client.recv(4096)
+client.sendall(frame(HEADERS, 4, 1, STATUS_200) + frame(DATA, 0, 1, b"ok") + frame(PING, 0, 0, b"got 200?"))
+while b"got 200?" not in received: received += client.recv(4096)
+client.sendall(frame(RESET, 0, 1, INTERNAL_ERROR))
+while client.recv(4096): pass
+)");
+    create_certificate();
+    const auto server = start("exec python3 server.py >port");
+    ASSERT_TRUE(eventually_says("port", 1));
+    push("'the payload'");
+    const auto ended =
+        run(post("--id 1 --ca-file cert.pem", "https://127.0.0.1:" + lines("port").at(0)));
+    EXPECT_EQ(ended.status, 75) << ended.err;
+}
+
+TEST_P(PostingOnce, completes_a_job_only_with_the_chosen_statuses) {
+    push("fine");
+    const auto failed = run(post("--drain --max-attempts 2 --success-statuses 201,204"));
+    EXPECT_TRUE(has(failed.err, "0 done, 0 dropped, 1 retried, 1 dead")) << failed.err;
+    EXPECT_TRUE(has(failed.err, "HTTP status 200")) << failed.err;
+    const auto accepting = [&](const std::string& statuses) {
+        push("fine");
+        folder.write(
+            "rowq.toml", "[[subscription]]\nmax_attempts = 1\nsuccess_statuses = '" + statuses +
+                             "'\n[[subscription.kind]]\nname = ''\npost = '" + url() + "'\n");
+        return run("no_proxy='*' rowq work --drain --config rowq.toml").err;
+    };
+    EXPECT_TRUE(has(accepting("200, 204"), "1 done"));
+    EXPECT_TRUE(has(accepting("204"), "0 done, 0 dropped, 0 retried, 1 dead"));
+    for (const std::string invalid : {"", "404", "ok"}) {
+        EXPECT_TRUE(has(accepting(invalid), "rowq.toml:4:1: success_statuses")) << invalid;
+        const auto refused = run(post("--drain --success-statuses '" + invalid + "'"));
+        EXPECT_EQ(refused.status, 2);
+        EXPECT_TRUE(has(refused.err, "from 200 to 299")) << refused.err;
+    }
 }
 
 TEST_P(PostingOnce, stores_no_credential_that_the_endpoint_echoes) {

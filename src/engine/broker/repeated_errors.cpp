@@ -11,11 +11,12 @@ namespace rowq::detail::broker {
 
 namespace {
 
-// A refused login is no part of an outage, because it needs another remedy.
+// A connection that fails for good, as with a wrong password, is no part of an outage, because it needs
+// another remedy.
 std::string series_of(const Error& error) {
-    const bool is_refused_login = error.code() == ErrorCode::connect && !error.retryable();
-    if (control::is_outage(error) && !is_refused_login) return {};
-    if (is_refused_login) return error.text() + error.sqlstate();
+    if (error.code() == ErrorCode::connect && !error.retryable())
+        return error.text() + error.sqlstate();
+    if (control::is_outage(error)) return {};
     return error.table() + error.text() + error.server_text();
 }
 

@@ -780,6 +780,13 @@ TEST_P(DrillOnOwnServer, commits_wait_for_a_missing_standby) {
     require_standby("");
 }
 
+TEST_P(Drill, a_suspect_hangs_and_keeps_the_others_waiting) {
+    if (!lease()) return;
+    sql("UPDATE jobs SET attempt = 2, locked_until = retry_after");
+    work_with([this](const std::string&) { gate.wait(); }).workers(2).max_attempts(3);
+    expect_reason(2, "suspect_running");
+}
+
 TEST_P(Drill, waiting_for_a_full_batch_is_no_stall) {
     work_with([](std::span<const std::string>) {}).batch(100).batch_wait(1h);
     expect_reason(1, "batch_wait");

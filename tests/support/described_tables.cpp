@@ -99,6 +99,7 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
             detail::Access::description(describe(strategy, {.isolation = Isolation::serializable})),
             "failed");
     add("full", detail::Access::description(describe(strategy, {.processed_at = true})), "failed");
+    tables.back().table.set_attempt_limits({.common = 25});
     if (strategy == ClaimStrategy::lease) tables.back().table.guard_leases();
     add("keyed",
         detail::Access::description(describe(strategy, {.headers = false, .partition_key = true})),

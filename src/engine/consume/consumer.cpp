@@ -399,6 +399,9 @@ Consumer::Status Consumer::status() const {
     for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
         status.problems.push_back({"claim_rejected", error, {}, id});
     const std::lock_guard lock(mutex_);
+    if (queue_.table.has_crash_marker() && scheduler_.skips_suspects())
+        status.problems.push_back(
+            {"suspect_running", "runs a suspect, and starts no other until that has ended"});
     status.started = scheduler_.jobs().started();
     std::size_t free = scheduler_.startable_tasks(); // of a receiver: what its callers ask for
     if (inbox_ != nullptr && health.workers == Inbox::unknown_workers)

@@ -180,8 +180,8 @@ std::size_t Scheduler::claim_budget() const noexcept {
 
 // While suspects wait at the head of the queue, a larger claim would take them all only to release them.
 Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
-    const bool skips_suspects = config_.suspect_slot != nullptr && !config_.suspect_slot->is_free();
-    const bool seeks_suspect = has_left_suspects_ && !skips_suspects;
+    const bool skips = skips_suspects(); // read once, because other schedulers can change it
+    const bool seeks_suspect = has_left_suspects_ && !skips;
     if (seeks_suspect) limit = 1;
     claimed_since_run_ = true;
     if (grant_.claims) {
@@ -196,7 +196,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
     return Claim{
         .limit = limit,
         .chained = chained,
-        .skips_suspects = skips_suspects,
+        .skips_suspects = skips,
         .seeks_suspect = seeks_suspect,
         .max_wait = prefetch_target() > 0 ? restrictions_.max_wait.value_or(no_wait) : no_wait,
         .epoch = pacer_.epoch(),

@@ -176,6 +176,10 @@ public:
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
+    // Whether claims leave out the suspects, because the process is running one.
+    [[nodiscard]] bool skips_suspects() const noexcept {
+        return config_.suspect_slot != nullptr && !config_.suspect_slot->is_free();
+    }
     [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
 
     [[nodiscard]] admission::SlotUse slot_use(Time now) const noexcept;

@@ -292,6 +292,18 @@ void add_batch_wait(const Situation& at, Reasons& reasons) {
 }
 
 // The jobs ahead explain nothing if no worker takes them either.
+// Only the workers know the job's max_attempts, so this cannot tell whether the job is a suspect.
+void add_running_suspects(const Situation& at, Reasons& reasons) {
+    const auto* problem = problem_of_all(at, "suspect_running");
+    if (problem == nullptr || at.job().attempt.value_or(1) == 1) return;
+    reasons.push_back(
+        {problem->code,
+         "Each of its worker processes runs a suspect: a job that came back from an expired lease on one of "
+         "its last two attempts. If this job is one too, it waits until another has ended.",
+         "Start more processes. If a suspect hangs, cancel it.",
+         {{"worker", problem->worker}}});
+}
+
 void add_unknown_cause(const Situation& at, Reasons& reasons) {
     const Timestamp a_while_ago = at.facts.now - std::chrono::minutes(1);
     const auto is_working = [&](const Subscriber& one) {

@@ -4,17 +4,21 @@ if(ROWQ_SANITIZE)   # sanitizers do not affect these checks
     return()
 endif()
 
-# Parsing the standard library is most of the cost of each check, so it is precompiled.
+file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/rowq/*.hpp)
+
+# Every check is compiled with the header that users include, because a mistake that one header refuses
+# may compile with all of them. Parsing it is most of the cost of a check, so it is precompiled.
 set(prelude ${PROJECT_BINARY_DIR}/compile_fail/prelude.hpp)
-set(standard chrono cmath functional map memory optional span stop_token string variant vector)
-list(TRANSFORM standard REPLACE ".+" "#include <\\0>\n")
-string(JOIN "" standard ${standard})
-file(CONFIGURE OUTPUT ${prelude} CONTENT "${standard}")
-add_custom_command(OUTPUT ${prelude}.gch DEPENDS ${prelude} ${CMAKE_CXX_COMPILER}
-    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -x c++-header ${prelude} -o ${prelude}.gch)
+file(CONFIGURE OUTPUT ${prelude} CONTENT "#include <rowq/rowq.hpp>\n")
+add_custom_command(OUTPUT ${prelude}.gch DEPENDS ${prelude} ${headers} ${CMAKE_CXX_COMPILER}
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -I${PROJECT_SOURCE_DIR}/include
+        -x c++-header ${prelude} -o ${prelude}.gch)
 add_custom_target(rowq_compile_fail_prelude ALL DEPENDS ${prelude}.gch)
 
 file(GLOB compile_fail CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/compile_fail/*.cpp)
+if(NOT TARGET rowq_bridge_asio)
+    list(FILTER compile_fail EXCLUDE REGEX "/coroutine_[^/]*$")
+endif()
 foreach(source ${compile_fail})
     cmake_path(GET source STEM name)
     add_test(NAME compile_fail.${name}
@@ -24,7 +28,6 @@ foreach(source ${compile_fail})
     set_tests_properties(compile_fail.${name} PROPERTIES TIMEOUT 300 LABELS compile_fail)
 endforeach()
 
-file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/rowq/*.hpp)
 list(FILTER headers EXCLUDE REGEX "/native/")   # each needs its client library; the tests use them all
 list(FILTER headers EXCLUDE REGEX "/opentelemetry\\.hpp$")   # see `make test-opentelemetry`
 set(units "")

@@ -61,9 +61,9 @@ double backlog_rate(const WorkloadCase& run, const PushOptions& options) {
     WorkflowBench bench(url_of(*database), run.strategy);
     bench.fill(backlog_size(run), options);
     analyze_with_promises(*database);
-    const auto handler = [&](const std::string& payload) {
+    const auto handler = [&](const std::string& payload, const Delivery& delivery) {
         if (!watch.handle()) bench.broker.request_stop();
-        return hundred_bytes(payload);
+        delivery.set_result(hundred_bytes(payload));
     };
     bench.broker.subscribe(bench.table, "default", handler).workers(8);
     bench.broker.run();
@@ -90,9 +90,10 @@ pid_t fork_group_worker(const std::string& url, const Table<void>& table) {
     try {
         const auto errors = std::make_shared<ErrorCounter>();
         Broker broker(url, BrokerOptions().observer(errors));
-        const auto handler = [](const std::string& payload) {
-            if (payload == "work") return hundred_bytes(payload);
-            return std::to_string(Seconds(SteadyClock::now().time_since_epoch()).count());
+        const auto handler = [](const std::string& payload, const Delivery& delivery) {
+            if (payload == "work") return delivery.set_result(hundred_bytes(payload));
+            delivery.set_result(
+                std::to_string(Seconds(SteadyClock::now().time_since_epoch()).count()));
         };
         broker.subscribe(table, "default", handler).workers(8).drain();
         broker.run();
@@ -184,7 +185,7 @@ double workflow_rate(const WorkloadCase& run) {
             bench.fill(1, {.keep_result = 1h});
         else
             bench.broker.request_stop();
-        return hundred_bytes(payload);
+        delivery.set_result(hundred_bytes(payload));
     };
     bench.broker.subscribe(bench.table, "default", handler).workers(64);
     bench.broker.run();

@@ -8,16 +8,19 @@
 using namespace std::chrono_literals;
 
 // begin: handler
-std::string pay(const std::string& expense, const rowq::Delivery& delivery) {
+void pay(const std::string& expense, const rowq::Delivery& delivery) {
     const rowq::Workflow flow{delivery};
     flow.step("ask", [&](rowq::Tx& tx) { tx.run("INSERT INTO requests VALUES (?)", expense); });
 
     const auto approver = flow.wait_for_event("approved:" + expense, 72h);
-    if (!approver) return "expired";
+    if (!approver) {
+        delivery.set_result("expired");
+        return;
+    }
 
     flow.sleep("time to object", 24h);
     const auto receipt = flow.step("pay", [&] { return "receipt for " + expense; });
-    return receipt + ", approved by " + *approver;
+    delivery.set_result(receipt + ", approved by " + *approver);
 }
 // end: handler
 

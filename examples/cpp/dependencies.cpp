@@ -8,24 +8,26 @@
 using namespace std::chrono_literals;
 
 // begin: after
-std::string encode(const std::string& file) { return file + ".enc"; }
+void encode(const std::string& file, const rowq::Delivery& delivery) {
+    delivery.set_result(file + ".enc");
+}
 
-std::string mux(const std::string& film, const rowq::Delivery& delivery) {
+void mux(const std::string& film, const rowq::Delivery& delivery) {
     std::string text = film + ':';
     for (const auto& parent : rowq::Workflow{delivery}.parents()) text += ' ' + parent.get();
-    return text;
+    delivery.set_result(text);
 }
 // end: after
 
-int count_words(const std::string& part) {
-    return static_cast<int>(std::ranges::count(part, ' ')) + 1;
+void count_words(const std::string& part, const rowq::Delivery& delivery) {
+    delivery.set_result(std::ranges::count(part, ' ') + 1);
 }
 
 // begin: group
-int add_up(const std::string& /*title*/, const rowq::Delivery& delivery) {
+void add_up(const std::string& /*title*/, const rowq::Delivery& delivery) {
     int sum = 0;
     for (const auto& member : rowq::Workflow{delivery}.parents()) sum += member.get<int>();
-    return sum;
+    delivery.set_result(sum);
 }
 // end: group
 

@@ -1,4 +1,4 @@
-// A handler returns a value, and the program that pushed the job waits for it.
+// A handler sets a result, and the program that pushed the job waits for it.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -8,11 +8,11 @@
 using namespace std::chrono_literals;
 
 // begin: result
-int count_words(const std::string& text) {
+void count_words(const std::string& text, const rowq::Delivery& delivery) {
     std::istringstream words{text};
     int count = 0;
     for (std::string word; words >> word;) ++count;
-    return count;
+    delivery.set_result(count);
 }
 // end: result
 

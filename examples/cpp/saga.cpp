@@ -17,7 +17,7 @@ void call(const std::string& action, const std::string& order) {
 }
 
 // begin: saga
-std::string fulfil(const std::string& order, const rowq::Delivery& delivery) {
+void fulfil(const std::string& order, const rowq::Delivery& delivery) {
     const rowq::Workflow flow{delivery};
     std::vector<std::string> undo;
     try {
@@ -26,12 +26,12 @@ std::string fulfil(const std::string& order, const rowq::Delivery& delivery) {
         flow.step("charge", [&] { call("charge", order); });
         undo.emplace_back("refund");
         flow.step("ship", [&] { call("ship", order); }, {.max_attempts = 2, .backoff = 1h});
-        return "shipped";
+        delivery.set_result("shipped");
     } catch (const rowq::StepFailed& failure) {
         for (; !undo.empty(); undo.pop_back())
             flow.step(undo.back(), [&] { call(undo.back(), order); });
         flow.sleep("before the apology", 1h); // the replay after it takes this path again
-        return failure.what();
+        delivery.set_result(failure.what());
     }
 }
 // end: saga

@@ -38,18 +38,6 @@ inline asio::awaitable<Outcome> acked(asio::awaitable<void> running) {
     co_return ack();
 }
 
-template <ResultValue T>
-asio::awaitable<Outcome> acked_with_result(asio::awaitable<T> running, const Delivery& delivery) {
-    const T value = co_await std::move(running);
-    delivery.set_result(value);
-    co_return ack();
-}
-
-template <class>
-inline constexpr bool awaits_result = false;
-template <ResultValue T>
-inline constexpr bool awaits_result<asio::awaitable<T>> = true;
-
 // Starts the handler's coroutine and owns everything it refers to except the delivery. Type-erased
 // so that the handler's type does not become part of an externally visible coroutine frame.
 using Begin = std::function<asio::awaitable<Outcome>(const Delivery&)>;
@@ -78,25 +66,28 @@ template <class F, class Job>
     F& handler, Job& job, const Delivery& delivery) {
     using Result = typename Signature<F>::result;
     constexpr bool acks = std::is_same_v<Result, asio::awaitable<void>>;
+    constexpr bool known = acks || std::is_same_v<Result, asio::awaitable<Outcome>>;
     constexpr bool reads_delivery = takes_after_job<F, const Delivery&>;
+    constexpr bool arguments_fit = reads_delivery || takes_after_job<F>;
     static_assert(
-        acks || awaits_result<Result> || std::is_same_v<Result, asio::awaitable<Outcome>>,
-        "a coroutine handler must return an asio::awaitable of rowq::Outcome, void or a result");
+        arguments_fit, "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
     static_assert(
-        reads_delivery || takes_after_job<F>,
-        "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
-    const auto call = [&] {
-        if constexpr (reads_delivery)
-            return handler(job, delivery);
+        !arguments_fit || known,
+        "a coroutine handler must return asio::awaitable<void> or asio::awaitable<rowq::Outcome>; to keep a result, take a const rowq::Delivery& and call delivery.set_result(value)");
+    if constexpr (arguments_fit && known) {
+        const auto call = [&] {
+            if constexpr (reads_delivery)
+                return handler(job, delivery);
+            else
+                return handler(job);
+        };
+        if constexpr (acks)
+            return acked(call());
         else
-            return handler(job);
-    };
-    if constexpr (acks)
-        return acked(call());
-    else if constexpr (awaits_result<Result>)
-        return acked_with_result(call(), delivery);
-    else
-        return call();
+            return call();
+    } else {
+        return {}; // a static_assert has rejected the handler
+    }
 }
 
 } // namespace detail
@@ -110,7 +101,7 @@ template <class F, class Job>
 /// @param executor Runs the coroutines. Its threads must keep running until the broker has stopped.
 /// @param handler Takes (T) or (T, const Delivery&), with T by value or const reference. Both
 ///   arguments live until the coroutine finishes. Returns asio::awaitable<Outcome>, or
-///   asio::awaitable<void> to ack, or an awaitable of the job's result, which also acks.
+///   asio::awaitable<void> to ack. A job's result is given to Delivery::set_result().
 template <class F>
 [[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {
     using Job = detail::JobTypeOf<F>;

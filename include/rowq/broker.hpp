@@ -217,7 +217,8 @@ public:
     ///
     /// T is the decoded payload, or the row type in row mode. A handler takes one of:
     /// - `(const T&)` or `(const T&, const Delivery&)`, optionally followed by `Tx&`. It returns an
-    ///   Outcome, or acks by returning void or the job's result.
+    ///   Outcome, or acks by returning void. Any other return type does not compile; a job's result
+    ///   is given to Delivery::set_result().
     /// - `(const T&, Delivery)`. It owns the delivery, settles it and returns void.
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
     ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If

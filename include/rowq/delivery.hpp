@@ -115,8 +115,8 @@ public:
     /// the result get `reason` as JobResult::error. Does nothing unless keeps_result().
     /// @throws JobFailure with `reason` and the outcome dead_letter() if requires_result().
     ROWQ_API void omit_result(std::string_view reason) const;
-    /// Sets the result that commits with the job's ack, as returning it from the handler does.
-    /// Does nothing unless keeps_result().
+    /// Sets the result that commits with the job's ack. Any other outcome discards it, and a later
+    /// call replaces it. Does nothing unless keeps_result().
     /// @param value Text, or a type with a DefaultCodec.
     /// @throws JobFailure as omit_result(), which it calls if the value is encoded as more than 1 MiB.
     template <class T>

@@ -11,7 +11,9 @@
 
 #include <cmath>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -46,11 +48,15 @@ inline constexpr bool has_json_header<T, void> = true;
 ROWQ_API void check_json_depth(std::string_view text);
 
 template <class T>
-concept JsonConvertible = std::is_same_v<T, nlohmann::json> ||
-    requires(const nlohmann::json& json, const T& value) {
+concept HasJsonConversion = requires(const nlohmann::json& json, const T& value) {
     nlohmann::json(value);
     json.get<T>();
 };
+
+// nlohmann-json declares a conversion to a span of bytes, but cannot compile it.
+template <class T>
+concept JsonConvertible = std::is_same_v<T, nlohmann::json> ||
+    (HasJsonConversion<T> && !std::is_same_v<T, std::span<std::byte>>);
 
 // Returns whether `json` is a whole number that fits in T. A value such as 5.0 counts as whole.
 template <class T>

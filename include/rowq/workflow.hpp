@@ -52,7 +52,7 @@ enum class ResultState : std::uint8_t {
 struct JobResult {
     Id id = {};                               ///< the job's id
     ResultState state = ResultState::pending; ///< at the time of the query
-    std::optional<std::string> value = {}; ///< what a done job returned, if anything; may be binary
+    std::optional<std::string> value = {};    ///< see Delivery::set_result(); may be binary
     /// Why it has failed or, if it is done, why its value was not kept; see Delivery::omit_result().
     /// Untrusted text.
     std::string error = {};

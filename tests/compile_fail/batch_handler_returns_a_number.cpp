@@ -1,5 +1,5 @@
 // expect: a batch handler must return rowq::Outcome for all jobs
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <span>
 #include <string>

@@ -1,5 +1,5 @@
 // expect: in row mode a batch handler must take a span of the table's row type
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <span>
 #include <string>

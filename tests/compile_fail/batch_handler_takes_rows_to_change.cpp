@@ -1,5 +1,5 @@
 // expect: a batch handler must take std::span<const T>
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <span>
 #include <string>

@@ -1,5 +1,5 @@
 // expect: after the jobs, a batch handler may take only
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <span>
 #include <string>

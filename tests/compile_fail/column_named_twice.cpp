@@ -1,4 +1,4 @@
 // expect: "id" ... the column is named twice
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").queue("id");

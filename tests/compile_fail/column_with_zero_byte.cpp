@@ -1,4 +1,4 @@
 // expect: a name cannot hold a zero byte
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id({"i\0d", 3});

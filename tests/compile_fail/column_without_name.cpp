@@ -1,4 +1,4 @@
 // expect: "" ... a column needs a name
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("");

@@ -1,5 +1,5 @@
 // expect: a handler that takes rowq::Delivery by value must settle it and return void
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

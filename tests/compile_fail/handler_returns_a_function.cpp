@@ -1,5 +1,5 @@
 // expect: missing parentheses: return rowq::retry(), not rowq::retry
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,10 +1,10 @@
-// expect: a handler must return rowq::Outcome, void, or a result
-#include <rowq/broker.hpp>
+// expect: a handler must return void or a rowq::Outcome ... delivery.set_result(value)
+#include <rowq/rowq.hpp>
 
 #include <string>
 
 constexpr auto jobs = rowq::table("jobs").id("id", rowq::generated).payload("payload");
 
 void subscribe(rowq::Broker& broker) {
-    broker.subscribe(jobs, [](const std::string&) { return 1; });
+    broker.subscribe(jobs, [](const std::string&) { return -1; });
 }

@@ -1,5 +1,5 @@
 // expect: in row mode a handler must take the table's row type
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: a handler must have explicit parameter types, not auto
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: no codec for this type
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <span>
 

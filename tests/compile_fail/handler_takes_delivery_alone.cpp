@@ -1,5 +1,5 @@
 // expect: a handler must take the decoded job first and the delivery second
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: a handler must take the job (const T&) as its first parameter
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: a handler's first parameter must be const T& or T
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // expect: in row mode the id must be bound to a member of the row
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long id = 0;

@@ -1,5 +1,5 @@
 // expect: "isolation" ... the isolation level is given twice
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id")

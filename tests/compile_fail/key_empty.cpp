@@ -1,4 +1,4 @@
 // expect: "" ... a lock key cannot be empty
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").lock_key("");

@@ -1,4 +1,4 @@
 // expect: "b" ... the lock key is given twice
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").lock_key("a").lock_key("b");

@@ -1,4 +1,4 @@
 // expect: "{a{b}}" ... the lock key opens a brace inside braces
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").lock_key("{a{b}}");

@@ -1,4 +1,4 @@
 // expect: "a}" ... the lock key closes a brace that is not open
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").lock_key("a}");

@@ -1,5 +1,5 @@
 // expect: the text of a lock key holds at most 512 bytes
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 #include <array>
 

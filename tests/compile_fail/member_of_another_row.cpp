@@ -1,5 +1,5 @@
 // expect: the member belongs to another type
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long id = 0;

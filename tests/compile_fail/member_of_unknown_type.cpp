@@ -1,5 +1,5 @@
 // expect: a row member must be bool, an integer, a floating point number, std::string
-#include <rowq/broker.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long id = 0;

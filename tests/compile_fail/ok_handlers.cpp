@@ -1,5 +1,5 @@
 // Valid handler and publisher signatures. This file must compile.
-#include <rowq/publisher.hpp>
+#include <rowq/rowq.hpp>
 
 #include <functional>
 #include <span>

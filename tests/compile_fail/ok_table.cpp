@@ -1,5 +1,5 @@
 // Valid constexpr descriptions for every role, claim strategy and mode. This file must compile.
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

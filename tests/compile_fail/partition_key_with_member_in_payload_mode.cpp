@@ -1,5 +1,5 @@
 // expect: only row mode binds columns to members
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long account = 0;

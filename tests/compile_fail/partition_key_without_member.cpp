@@ -1,5 +1,5 @@
 // expect: in row mode the partition key is part of the row
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long id = 0;

@@ -1,5 +1,5 @@
 // expect: in row mode the handler takes the row, which has no payload
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 struct Transfer {
     long long id = 0;

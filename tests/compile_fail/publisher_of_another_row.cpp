@@ -1,5 +1,5 @@
 // expect: a publisher for a row-mode table must use its row type
-#include <rowq/publisher.hpp>
+#include <rowq/rowq.hpp>
 
 #include <string>
 

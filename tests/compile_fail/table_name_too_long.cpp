@@ -1,5 +1,5 @@
 // expect: the name of the table is too long for any database
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 #include <array>
 

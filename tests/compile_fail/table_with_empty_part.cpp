@@ -1,4 +1,4 @@
 // expect: "app." ... a part of the name of the table is empty
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("app.").id("id");

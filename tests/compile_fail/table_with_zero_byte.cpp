@@ -1,4 +1,4 @@
 // expect: a name cannot hold a zero byte
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table({"jo\0bs", 5}).id("id");

@@ -1,4 +1,4 @@
 // expect: no member named
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs").queue("queue").id("id");

@@ -1,4 +1,4 @@
 // expect: "" ... a table needs a name
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("").id("id");

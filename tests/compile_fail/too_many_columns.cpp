@@ -1,5 +1,5 @@
 // expect: a table description holds at most 48 columns
-#include <rowq/table.hpp>
+#include <rowq/rowq.hpp>
 
 constexpr auto jobs = [] {
     rowq::detail::Description description;

@@ -16,6 +16,10 @@ namespace rowq::test {
 
 using namespace std::chrono_literals;
 
+template <class F>
+concept ReturnsResult =
+    detail::KnownSignature<F> && !detail::is_void_or_outcome<typename detail::Signature<F>::result>;
+
 class WorkflowFixture : public QueueTest {
 protected:
     using enum ResultState;
@@ -47,11 +51,32 @@ protected:
         for (int i = 0; i < jobs; ++i) payloads.push_back(std::to_string(i));
         return publisher->push_many(payloads, with);
     }
+    // Makes a handler of a function that returns the job's result. Leaves a handler as it is.
+    template <class F>
+    static auto keeping_result(F function) {
+        if constexpr (!ReturnsResult<F>) {
+            return function;
+        } else if constexpr (detail::takes_tx<F>) {
+            return [function](Text job, const Delivery& delivery, Tx& tx) {
+                if constexpr (std::is_invocable_v<F, Text, Tx&>)
+                    delivery.set_result(function(job, tx));
+                else
+                    delivery.set_result(function(job, delivery, tx));
+            };
+        } else {
+            return [function](Text job, const Delivery& delivery) {
+                if constexpr (std::is_invocable_v<F, Text>)
+                    delivery.set_result(function(job));
+                else
+                    delivery.set_result(function(job, delivery));
+            };
+        }
+    }
     // Replaces the workers.
     template <class F>
     void work(F handler, std::size_t threads = 4) {
         workers.emplace(database().url(), options());
-        workers->subscribe(table, "q", std::move(handler))
+        workers->subscribe(table, "q", keeping_result(std::move(handler)))
             .workers(threads)
             .poll_interval(often)
             .backoff(1ms, 1ms);

@@ -39,7 +39,7 @@ protected:
             if (task == "event") flow.wait_for_event("early", 0s);
             if (task == "event") flow.wait_for_event("go");
             if (task.starts_with("await ")) flow.wait_for_jobs({task.substr(6)});
-            if (task != "hang") return task;
+            if (task != "hang") return delivery.set_result(task);
             delivery.set_progress(0.25, "a quarter");
             ++hanging;
             static_cast<void>(eventually([&] { return delivery.stop_token().stop_requested(); }));

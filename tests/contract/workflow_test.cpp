@@ -429,7 +429,7 @@ TEST_P(WorkflowsOnLeases, a_stale_worker_and_its_successor_continue_with_the_sam
     ASSERT_TRUE(eventually([&] { return runs == 2; }));
     session().run("UPDATE jobs SET locked_until = NULL");
     auto successor = broker();
-    successor.subscribe(table, "q", handler);
+    successor.subscribe(table, "q", keeping_result(handler));
     successor.start();
     EXPECT_EQ(value_of(callback), "1");
     gate.open();
@@ -448,13 +448,13 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
     client.emplace(testing, table);
     std::string seen;
     testing.subscribe(table, "q", [&](Text job, const Delivery& delivery) {
-        if (job != "slow") return job;
+        if (job != "slow") return delivery.set_result(job);
         const Workflow flow(delivery);
         const auto child = flow.step(
             "push", [&](Tx& tx) { return publisher->push(tx, "c", {.keep_result = 0s}); });
         flow.sleep("a month", 30 * 24h);
         for (const auto& parent : flow.parents()) seen += parent.get();
-        return seen += flow.wait_for_jobs({child}).at(0).get();
+        delivery.set_result(seen += flow.wait_for_jobs({child}).at(0).get());
     });
     const auto pass_days = [&](int days) {
         testing.wait_until_quiet(soon);
@@ -766,7 +766,7 @@ TEST_P(WorkflowsOnServers, a_step_takes_one_round_trip) {
         flow.step("loads the steps", [] {});
         const auto before = network.round_trips();
         for (int i = 0; i < steps; ++i) flow.step("s", [] {});
-        return network.round_trips() - before;
+        delivery.set_result(network.round_trips() - before);
     });
     const auto id = push("x");
     remote.start();

@@ -89,7 +89,7 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
         }
         record(with_ack, name);
         if (name == fatal) killer->after_job = std::get<std::int64_t>(delivery.id());
-        return name;
+        delivery.set_result(name);
     };
     broker.subscribe(table, "q", handler)
         .workers(3)

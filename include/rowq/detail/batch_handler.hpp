@@ -54,8 +54,8 @@ template <class TableType, class F>
         !TableType::row_mode ||
         std::is_same_v<std::remove_const_t<Element>, typename TableType::row_type>;
     constexpr bool rest_fits = takes_after_job<F> || takes_deliveries<F> || takes_batch_tx<F>;
-    constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
-                           std::is_same_v<Result, std::vector<Outcome>>;
+    constexpr bool known =
+        is_void_or_outcome<Result> || std::is_same_v<Result, std::vector<Outcome>>;
     static_assert(read_only, "a batch handler must take std::span<const T>");
     static_assert(
         !read_only || matches_table,
@@ -65,7 +65,7 @@ template <class TableType, class F>
         "after the jobs, a batch handler may take only (std::span<const rowq::Delivery>), (rowq::Tx&), or both in that order");
     static_assert(
         !read_only || !matches_table || !rest_fits || known,
-        "a batch handler must return rowq::Outcome for all jobs, std::vector<rowq::Outcome> with one per job, or void");
+        "a batch handler must return rowq::Outcome for all jobs, std::vector<rowq::Outcome> with one per job, or void; to keep results, call Delivery::set_result()");
     return read_only && matches_table && rest_fits && known;
 }
 

@@ -112,34 +112,28 @@ template <class F, class JobType>
     if constexpr (std::is_void_v<Result>) {
         invoke(handler, std::forward<First>(job), delivery, tx);
         if (!owns_delivery<F>) outcome = ack();
-    } else if constexpr (std::is_same_v<Result, Outcome>) {
-        outcome = invoke(handler, std::forward<First>(job), delivery, tx);
     } else {
-        delivery.set_result(invoke(handler, std::forward<First>(job), delivery, tx));
-        outcome = ack();
+        outcome = invoke(handler, std::forward<First>(job), delivery, tx);
     }
     if constexpr (takes_tx<F>) check_not_moved(tx);
     return outcome;
 }
 
-// A handler that returns false or an Outcome::Kind does not mean to ack its job.
+// Any other type could be a status, such as -1, false or an error code, and would ack a failed job.
 template <class T>
-concept ResultValue = std::is_object_v<T> && !std::is_same_v<T, bool> &&
-                      !std::is_same_v<T, Outcome> && !std::is_same_v<T, Outcome::Kind> &&
-                      !std::is_base_of_v<MissingCodec, DefaultCodec<OwningType<T>>>;
+inline constexpr bool is_void_or_outcome = std::is_void_v<T> || std::is_same_v<T, Outcome>;
 
 template <class Result, bool settles_itself>
 [[nodiscard]] consteval bool check_result() {
     constexpr bool called = !std::is_function_v<std::remove_pointer_t<Result>>;
-    constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
-                           ResultValue<std::remove_cvref_t<Result>>;
+    constexpr bool known = is_void_or_outcome<Result>;
     constexpr bool settled_once = std::is_void_v<Result> || !settles_itself;
     static_assert(called, "missing parentheses: return rowq::retry(), not rowq::retry");
     static_assert(
-        !called || known,
-        "a handler must return rowq::Outcome, void, or a result that has a codec and is not bool; for a struct, <rowq/json.hpp> needs a JSON conversion such as NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE");
+        !called || known || !settled_once,
+        "a handler must return void or a rowq::Outcome, such as rowq::ack() or rowq::retry(); to keep a result, take a const rowq::Delivery& and call delivery.set_result(value)");
     static_assert(
-        !called || !known || settled_once,
+        !called || settled_once,
         "a handler that takes rowq::Delivery by value must settle it and return void");
     return called && known && settled_once;
 }

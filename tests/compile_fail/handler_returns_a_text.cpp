@@ -1,0 +1,10 @@
+// expect: a handler must return void or a rowq::Outcome ... delivery.set_result(value)
+#include <rowq/rowq.hpp>
+
+#include <string>
+
+constexpr auto jobs = rowq::table("jobs").id("id", rowq::generated).payload("payload");
+
+void subscribe(rowq::Broker& broker) {
+    broker.subscribe(jobs, [](const std::string&) { return std::string("failed"); });
+}

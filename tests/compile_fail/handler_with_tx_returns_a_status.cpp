@@ -1,0 +1,12 @@
+// expect: a handler must return void or a rowq::Outcome ... delivery.set_result(value)
+#include <rowq/rowq.hpp>
+
+#include <string>
+
+enum class Status { ok, failed };
+
+constexpr auto jobs = rowq::table("jobs").id("id", rowq::generated).payload("payload");
+
+void subscribe(rowq::Broker& broker) {
+    broker.subscribe(jobs, [](const std::string&, rowq::Tx&) { return Status::failed; });
+}

@@ -678,6 +678,11 @@ const char* interruption_of(Job& job) {
     return cause;
 }
 
+void note_forced(Job& job, Text cause) {
+    job.was_interrupted = true;
+    if (job.forced_by.empty()) job.forced_by = cause;
+}
+
 // A Receiver has no workers of its own that sync_settle could hold up, so the task's thread waits.
 void ack_job(Job& job, Text result) {
     constexpr std::chrono::seconds max_wait{30};
@@ -716,8 +721,12 @@ void define_job(nb::module_& module) {
         .def_prop_ro("interruption", &interruption_of)
         .def_prop_ro("was_interrupted", [](Job& self) { return self.was_interrupted.load(); })
         .def("note_interrupted", [](Job& self) { self.was_interrupted = true; })
-        .def("raise_in_thread", [](Job& self, interrupts::ThreadId thread, nb::handle frame, nb::handle type) {
-            return !self.was_interrupted && (self.was_interrupted = interrupts::raise_in_thread(thread, frame, type));
+        .def_ro("forced_by", &Job::forced_by)
+        .def("note_forced", &note_forced)
+        .def("raise_in_thread", [](Job& self, interrupts::ThreadId thread, nb::handle frame, nb::handle type, Text cause) {
+            if (self.was_interrupted || !interrupts::raise_in_thread(thread, frame, type)) return false;
+            note_forced(self, cause); // before the thread can run again
+            return true;
         })
         .def("set_progress", [](Job& self, double fraction, Text message) {
             self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });

@@ -78,7 +78,8 @@ public:
         std::optional<Steady::time_point> timed_out_at = {};
         bool is_stuck = false, has_acked = false;
         bool needs_blocked_loop = false, blocks_loop = false; // see note_python_runs()
-        std::atomic<bool> was_interrupted = false;            // its task has got the exception
+        std::atomic<bool> was_interrupted = false;            // its task knows that it has to stop
+        std::string forced_by = {}; // why rowq has raised in its task, unasked; guarded by the GIL
         std::map<const void*, Step> steps = {}; // those whose functions run, by their Call
     };
 

@@ -294,6 +294,7 @@ class Branches:
         while tasks := list(self._calls.values()):
             for task in tasks if must_cancel(self._job) else ():
                 if task and not task.cancelling():
+                    self._job.note_forced(self._job.interruption)
                     task.get_loop().call_soon_threadsafe(task.cancel)
             await asyncio.sleep(TICK)
 

@@ -26,7 +26,7 @@ from ._jobs import (
 )
 from ._pushes import NewJob, Push, connection_of, prepared
 from ._replay import describe_arguments
-from ._steps import Exceptions, Steps
+from ._steps import Exceptions, Steps, raised_in_step
 from ._tasks import Task
 from ._values import Duration, Id, checked_name, decode, microseconds
 from ._waiting import awaitable
@@ -108,7 +108,15 @@ class Delivery:
     and later runs again from its start. Values are JSON of at most 1 MiB, or the job dies.
     """
 
-    __slots__ = ("__weakref__", "_branches", "_job", "_main", "_task", "_unrecorded_pushes")
+    __slots__ = (
+        "__weakref__",
+        "_branches",
+        "_job",
+        "_main",
+        "_raised_for",
+        "_task",
+        "_unrecorded_pushes",
+    )
 
     def __init__(self, task: Task[..., Any], job: _native.Job) -> None:
         self._task = task
@@ -116,6 +124,7 @@ class Delivery:
         self._main: object = threading.get_ident()  # or the asyncio task
         self._branches: Branches | None = None  # a task without steps does not pay for it
         self._unrecorded_pushes: set[Id] = set()
+        self._raised_for = ""  # the cause for which `raise_if_stop_requested` has raised
 
     @property
     def id(self) -> Id:
@@ -159,8 +168,13 @@ class Delivery:
         return bool(cause_for_task(self._job))
 
     def raise_if_stop_requested(self) -> None:
-        """Raises `Interrupted` if `stop_requested`. Only a timeout then uses an attempt."""
+        """Raises `Interrupted` if `stop_requested`. Only a timeout then uses an attempt.
+
+        Once it has raised, the run cannot succeed, even if the task catches the exception.
+        """
         if cause := cause_for_task(self._job):
+            self._raised_for = cause
+            raised_in_step.get([]).append(cause)
             raise interruption_for(cause)
 
     def set_progress(self, fraction: float, message: str = "") -> None:
@@ -297,6 +311,11 @@ class Delivery:
     await_for_any = _awaitable_call(wait_for_any)
     await_for_jobs = _awaitable_call(wait_for_jobs, is_named=False)
     await_for_job_group = _awaitable_call(wait_for_job_group, is_named=False)
+
+    def _raise_if_swallowed(self) -> None:
+        """Call it when the task or middleware has returned. Raises any interruption again."""
+        if cause := self._job.forced_by or self._raised_for:
+            raise interruption_for(cause)
 
     def _check_children(self, call: _native.Call, ids: list[Id]) -> None:
         if self._unrecorded_pushes.intersection(ids):

@@ -73,11 +73,11 @@ class DeadLetter(Exception):
 
 
 class Interrupted(BaseException):
-    """Leaves a task that has to stop. If a step raises it, the job stops even if it is caught."""
+    """Leaves a task that has to stop. Catching it does not let the run succeed."""
 
 
 class TimedOut(Interrupted):
-    """Is raised once in a `def` that exceeds its timeout. A task that returns has succeeded."""
+    """Is raised once in a `def` that exceeds its timeout."""
 
 
 def interruption_for(cause: str) -> Interrupted:

@@ -154,6 +154,7 @@ class EventLoop:
         self._unanswered_ticks = 0
         for running, job in self._coroutines.items():
             if must_cancel(job) and not running.cancelling():
+                job.note_forced(job.interruption)
                 running.cancel()
 
 

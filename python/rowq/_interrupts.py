@@ -4,6 +4,9 @@ Python can raise in another thread, but at any place, and not during a blocking 
 only while the thread's stack shows the task's own code, and takes back an exception that is still
 pending when that code returns. `_blocking_calls` then ends the call in which the thread waits. On
 the main thread, a signal does both. Each run is interrupted once, so that it can clean up.
+
+A task or a library may swallow the exception and return half-done work, as scikit-learn does on
+`KeyboardInterrupt`. So the job remembers the cause in `forced_by`, and no value counts after that.
 """
 
 import os
@@ -75,29 +78,34 @@ def _boundary(function: Callable[..., R], args: Any, kwargs: Any) -> R:
 def cause_for_task(job: _native.Job) -> str:
     """Returns why the job has to stop. A task that has been told so gets no further exception."""
     cause = job.interruption
-    if cause in _BY_CAUSE and _jobs.get(threading.get_ident()) is job:
+    if cause in _BY_CAUSE and is_thread_of(job):
         job.note_interrupted()
     return cause
 
 
-def raise_if_due(caller: FrameType | None = None) -> None:
-    """For calls in which a task may spend all its time. `caller` must then be the task's code."""
+def is_thread_of(job: _native.Job) -> bool:
+    """Whether the calling thread runs the job's `def`, and so is the one that gets interrupted."""
+    return _jobs.get(threading.get_ident()) is job
+
+
+def raise_if_due() -> None:
+    """For calls in which a task may spend all its time."""
     job = _jobs.get(threading.get_ident())
-    if job and (error := _due_error(job)) and (caller is None or _is_in_task(caller)):
-        job.note_interrupted()
-        raise error
+    if job and (cause := _due_cause(job)):
+        job.note_forced(cause)
+        raise _BY_CAUSE[cause]
 
 
 def interrupt_threads() -> None:
     """Call it regularly, because a thread may be at a place where it cannot be interrupted."""
     for thread, job in _jobs.copy().items():
-        if thread in _signalled_threads or not (error := _due_error(job)):
+        if thread in _signalled_threads or not (cause := _due_cause(job)):
             continue
         frame = sys._current_frames().get(thread)
         if not (frame and _jobs.get(thread) is job and _may_raise_in(frame)):
             continue
         _awaited[thread] = awaited_work(frame)
-        if job.raise_in_thread(thread, frame, error):
+        if job.raise_in_thread(thread, frame, _BY_CAUSE[cause], cause):
             end_blocking_call(thread, frame)
         else:
             _awaited.pop(thread, None)
@@ -111,15 +119,16 @@ def handle_interrupt_signal() -> None:
 
 def _on_signal(number: int, frame: FrameType | None) -> None:
     job = _jobs.get(threading.get_ident())
-    if job and frame and _may_raise_in(frame) and (error := _due_error(job)):
-        job.note_interrupted()
+    if job and frame and _may_raise_in(frame) and (cause := _due_cause(job)):
+        job.note_forced(cause)
         _awaited[threading.get_ident()] = awaited_work(frame)
         kill_awaited_process(frame)
-        raise error
+        raise _BY_CAUSE[cause]
 
 
-def _due_error(job: _native.Job) -> type[Interrupted] | None:
-    return None if job.was_interrupted else _BY_CAUSE.get(job.interruption)
+def _due_cause(job: _native.Job) -> str:
+    cause = job.interruption
+    return cause if cause in _BY_CAUSE and not job.was_interrupted else ""
 
 
 def _may_raise_in(frame: FrameType) -> bool:

@@ -6,20 +6,24 @@ import inspect
 import logging
 import time
 from collections.abc import Awaitable, Callable, Iterator
+from contextvars import ContextVar
 from typing import Any, ParamSpec, TypeVar, cast
 
 from . import _native
 from ._annotations import result_type
 from ._branches import Branches, in_step
 from ._codec import Codec, ResultType
-from ._errors import ConfigError, DeadLetter, EncodeError, RetryAfter, Snooze
-from ._interrupts import interruptibly
+from ._errors import ConfigError, DeadLetter, EncodeError, RetryAfter, Snooze, interruption_for
+from ._interrupts import interruptibly, is_thread_of
 from ._replay import describe_call, describe_exception, rebuild_exception
 from ._values import Duration, checked_name, decode, microseconds
 
 P = ParamSpec("P")
 R = TypeVar("R")
 Exceptions = type[Exception] | tuple[type[Exception], ...]
+
+# The causes for which `raise_if_stop_requested` has raised within the current step.
+raised_in_step: ContextVar[list[str]] = ContextVar("rowq.raised_in_step")
 
 
 class Steps:
@@ -49,11 +53,12 @@ class Steps:
         """Like `Delivery.step`."""
         options = self._options_for(function, args, kwargs)
         returned = ResultType(self._codec, result_type(function))
+        job = self._branches._job
         with self._branches.call(checked_name(name), blocks=self._waits) as call:
             stored = call.begin_step(name, options)
             while stored is None:
                 try:
-                    with _inside_step():
+                    with _inside_step(job, can_be_forced=is_thread_of(job)):
                         value = interruptibly(function, *args, **kwargs)
                 except Exception as error:
                     if not self._is_retried(call, error):
@@ -80,7 +85,7 @@ class Steps:
             while stored is None:
                 self._branches.note_running(call)
                 try:
-                    with _inside_step():
+                    with _inside_step(self._branches._job, can_be_forced=True):
                         called = function(*args, **kwargs)
                         value = await called if inspect.isawaitable(called) else called
                 except Exception as error:
@@ -137,9 +142,19 @@ def _replayed(stored: bytes | tuple[str, str, str, str]) -> Any:
 
 
 @contextlib.contextmanager
-def _inside_step() -> Iterator[None]:
-    token = in_step.set(True)
+def _inside_step(job: _native.Job, *, can_be_forced: bool) -> Iterator[None]:
+    """Raises an interruption again if the step's function has swallowed it.
+
+    A step on a thread that the task has started gets no exception from rowq, so its value counts.
+    """
+    causes: list[str] = []
+    inside, raised = in_step.set(True), raised_in_step.set(causes)
     try:
         yield
     finally:
-        in_step.reset(token)
+        in_step.reset(inside)
+        raised_in_step.reset(raised)
+    if can_be_forced and job.forced_by:
+        raise interruption_for(job.forced_by)
+    if causes:
+        raise interruption_for(causes[0])

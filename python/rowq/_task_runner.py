@@ -1,4 +1,8 @@
-"""Takes one job through the middleware and its task's function to its outcome."""
+"""Takes one job through the middleware and its task's function to its outcome.
+
+A task or a middleware may swallow an interruption. It is raised again after each of them, so the
+middleware further out sees a failure, and the job is not acked.
+"""
 
 from __future__ import annotations
 
@@ -27,6 +31,8 @@ class TaskRunner:
             value = None
             with self._enter(job, handler):
                 value = self._call_function(job, handler)
+                current.get()._raise_if_swallowed()
+            current.get()._raise_if_swallowed()
             self._outcomes.ack(job, handler, value)
         except BaseException as error:
             self._outcomes.fail(job, handler, error)
@@ -36,6 +42,8 @@ class TaskRunner:
             value = None
             with self._enter(job, handler):
                 value = await self._awaiting(job, handler.task._signature.call(job.payload))
+                current.get()._raise_if_swallowed()
+            current.get()._raise_if_swallowed()
             self._outcomes.ack(job, handler, value)
         except BaseException as error:
             self._outcomes.fail(job, handler, error)
@@ -70,5 +78,7 @@ class TaskRunner:
         async with contextlib.AsyncExitStack() as stack:
             for manager in self._app._coroutine_middleware:
                 await stack.enter_async_context(manager(current.get()))
-            return await coroutine
+            value = await coroutine
+            current.get()._raise_if_swallowed()
+            return value
         return None

@@ -8,7 +8,9 @@ import queue
 import random
 import signal
 import socket
+import sqlite3
 import subprocess
+import sys
 import threading
 import time
 import traceback
@@ -87,15 +89,140 @@ def test_a_signal_ends_the_sleep_of_a_tasks_forked_child(app):
 def test_a_timeout_cancels_a_query_and_leaves_its_connection_usable(app, url):
     with psycopg.connect(url, autocommit=True) as connection:
 
-        @app.task(timeout=0.5, keep_result=True, max_attempts=1)
+        @app.task(timeout=0.5, max_attempts=1)
         def task():
-            with contextlib.suppress(rowq.TimedOut):
-                connection.execute("SELECT pg_sleep(600)")
-            return connection.execute("SELECT 7 FROM pg_sleep(0.3)").fetchone()[0]
+            connection.execute("SELECT pg_sleep(600)")
 
-        job = task.push()
+        task.push()
         drain(app)
-    assert job.result(0) == 7
+        assert connection.execute("SELECT 7 FROM pg_sleep(0.3)").fetchone()[0] == 7
+
+
+def train():
+    """Like scikit-learn, takes a KeyboardInterrupt for the wish to stop early."""
+    with contextlib.suppress(KeyboardInterrupt):
+        sleep(600)
+    return "half done"
+
+
+async def atrain():
+    with contextlib.suppress(asyncio.CancelledError):
+        await asyncio.sleep(600)
+    return "half done"
+
+
+def train_and_check():
+    with contextlib.suppress(rowq.Interrupted):
+        forever(rowq.current_job().raise_if_stop_requested)
+    return "half done"
+
+
+@pytest.mark.parametrize("cause", ["timeout", "cancel", "shutdown"])
+@pytest.mark.parametrize("how", ["def", "async", "check", "middleware"])
+def test_a_task_that_swallows_its_interruption_does_not_succeed(app, how, cause):
+    started, seen = threading.Event(), []
+
+    @app.run_middleware
+    @contextlib.contextmanager
+    def middleware(job):
+        started.set()
+        try:
+            yield
+        except rowq.Interrupted:
+            seen.append("interrupted")
+            if how != "middleware":
+                raise
+
+    function = {"def": train, "async": atrain, "check": train_and_check}.get(how)
+    timeout = {"timeout": 0.2} if cause == "timeout" else {}
+    job = app.task(function or (lambda: sleep(600)), max_attempts=1, **timeout).push()
+    with rowq.Worker(app, rowq.WorkerOptions(grace=0)):
+        assert started.wait(SOON)
+        if cause == "cancel":
+            job.cancel()
+        if cause != "shutdown":
+            eventually(job.runs)
+    outcome = {"timeout": "dead", "cancel": "cancelled", "shutdown": "interrupted"}[cause]
+    assert {run.outcome for run in eventually(job.runs)} == {outcome}
+    assert seen == ["interrupted"]
+    if cause == "shutdown":
+        assert (job.show().state, job.show().attempt) == ("due", 1)
+
+
+def test_a_coroutine_that_swallows_the_loss_of_its_claim_does_not_succeed(app, url):
+    started, seen = threading.Event(), []
+
+    @app.run_middleware
+    @contextlib.contextmanager
+    def middleware(job):
+        started.set()
+        try:
+            yield
+        finally:
+            seen.append(type(sys.exception()))
+
+    app.task(atrain).push()
+    with rowq.Worker(app, rowq.WorkerOptions(lease=1)):
+        assert started.wait(SOON)
+        with (
+            contextlib.closing(sqlite3.connect(url.partition(":")[2], timeout=SOON)) as other,
+            other,
+        ):
+            other.execute("DELETE FROM rowq_jobs")
+        assert eventually(lambda: seen) == [rowq.Interrupted]
+
+
+@pytest.mark.parametrize("function", [train, atrain, train_and_check])
+def test_a_step_that_swallows_its_interruption_stores_no_value(app, function):
+    def plain():
+        job = rowq.current_job()
+        return job.step("train", function if job.attempt == 1 else lambda: "done")
+
+    async def coroutine():
+        job = rowq.current_job()
+        return await job.astep("train", function if job.attempt == 1 else lambda: "done")
+
+    task = coroutine if function is atrain else plain
+    job = app.task(task, timeout=2, backoff=(0, 0), keep_result=True).push()
+    drain(app)
+    assert job.result(0) == "done"
+
+
+def test_a_step_on_another_thread_keeps_its_value_when_the_task_is_interrupted(app):
+    def charge():
+        charged.append("card")
+        eventually(interrupted.is_set)
+
+    @app.task(timeout=2, backoff=(0, 0), keep_result=True)
+    def delegates():
+        job = rowq.current_job()
+        step = pool.submit(job.step, "charge", charge)
+        try:
+            sleep(600 if job.attempt == 1 else 0)
+        finally:
+            interrupted.set()
+        step.result()
+
+    charged, interrupted = [], threading.Event()
+    delegates.push()
+    with ThreadPoolExecutor() as pool:
+        drain(app)
+    assert charged == ["card"]
+
+
+def test_a_task_that_only_asks_whether_to_stop_may_still_succeed(app):
+    started = threading.Event()
+
+    @app.task(keep_result=True)
+    def task():
+        started.set()
+        eventually(lambda: rowq.current_job().stop_requested)
+        return "enough"
+
+    job = task.push()
+    with rowq.Worker(app):
+        assert started.wait(SOON)
+    assert job.result(SOON) == "enough"
 
 
 def test_a_cancellation_and_the_end_of_the_grace_period_interrupt_a_thread(app):

@@ -81,7 +81,9 @@ def test_a_fault_of_one_of_several_jobs_is_found_by_running_them_alone(work, pus
 def test_one_worker_runs_on_the_main_thread_where_any_call_is_interrupted(work, push, processes):
     jobs = [push("on_main_thread", how=how) for how in ("read", "sleep", "backtrack")]
     worker = work("--workers", 1, "--processes", processes)
-    [process] = {job.result(SOON) for job in jobs}
+    eventually(lambda: all(job.status().state == "dead" for job in jobs))
+    [process] = {pid for _, pid, _ in runs("interrupted")}
+    assert len(runs("interrupted")) == len(jobs)
     os.kill(process, signal.SIGTERM)
     eventually(lambda: is_gone(process))
     assert processes or worker.wait(SOON) == 0

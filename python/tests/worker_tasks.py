@@ -125,7 +125,8 @@ def on_main_thread(how):
             re.match("(a+)+b", "a" * 99)
         time.sleep(600) if how == "sleep" else os.read(os.pipe()[0], 1)
     except rowq.TimedOut:
-        return os.getpid()
+        note(f"interrupted:{how}")
+        raise
 
 
 @app.task(kind="leak", max_attempts=2, on_death=note_death)

@@ -50,7 +50,8 @@ public:
     ///
     /// At the limit, the job's stop token fires and the observer gets `timed_out`. If the handler
     /// then throws or returns retry(), the attempt fails with a timeout error and
-    /// Subscription::on_failure() applies. Any other outcome stands.
+    /// Subscription::on_failure() applies. Any other outcome stands. A coroutine is also
+    /// cancelled; see on_executor().
     ///
     /// A thread cannot be killed, so a handler that ignores the token keeps its worker and its
     /// claim. It is reported as `stuck`, also by Broker::health() and Admin::workers().

@@ -4,18 +4,22 @@
 #include "support/matrix.hpp"
 #include "support/threads.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/asio.hpp>
+#include <rowq/control.hpp>
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
+#include <asio/thread_pool.hpp>
 #include <asio/use_awaitable.hpp>
 
 #include <atomic>
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <thread>
 
 namespace rowq::test { namespace {
@@ -122,6 +126,94 @@ TEST_P(Coroutines, release_their_jobs_when_destroyed) {
     session().run("UPDATE jobs SET retry_after = " + instant_from_now(database(), 3'600));
     end();
     EXPECT_TRUE(eventually_reported(Event::Kind::released));
+}
+
+TEST_P(Coroutines, that_hang_are_cancelled_by_their_timeout_and_the_queue_goes_on) {
+    constexpr int rows = 200;
+    insert_range(session(), 1, rows);
+    asio::thread_pool pool(4);
+    Broker broker = this->broker();
+    // The short pauses make cancellations race with the coroutines' own progress, on several threads.
+    const auto handler = [](const std::string&, const Delivery& delivery) -> asio::awaitable<void> {
+        if (std::get<std::int64_t>(delivery.id()) % 2 == 0) co_await pause(1h);
+        for (;;) co_await pause(1ms);
+    };
+    broker.subscribe(jobs(), "q", on_executor(pool.get_executor(), handler))
+        .max_in_flight(20)
+        .timeout(20ms)
+        .on_failure([](const std::exception& error, const Delivery&) {
+            EXPECT_TRUE(std::string(error.what()).starts_with("timed out after 20 ms"));
+            return retry_after(1h);
+        });
+    broker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after, rows));
+    EXPECT_EQ(recorder->count(Event::Kind::timed_out), rows);
+    EXPECT_EQ(recorder->count(Event::Kind::stuck), 0U);
+}
+
+TEST_P(Coroutines, that_time_out_before_they_start_fail_their_attempt) {
+    add({.id = 1});
+    asio::io_context busy;
+    Broker broker = this->broker();
+    const auto handler = [](const std::string&) -> asio::awaitable<void> { co_await pause(1h); };
+    broker.subscribe(jobs(), "q", on_executor(busy.get_executor(), handler))
+        .timeout(1ms)
+        .on_failure([](const std::exception&, const Delivery&) { return retry_after(1h); });
+    broker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::timed_out));
+    EXPECT_TRUE(eventually([&] {
+        busy.restart();
+        busy.poll();
+        return recorder->settled(Outcome::Kind::retry_after) == 1;
+    }));
+}
+
+TEST_P(Coroutines, are_cancelled_by_a_shutdown_a_cancel_and_a_lost_claim) {
+    for (int id = 1; id <= 3; ++id) add({.id = id});
+    std::atomic<int> begun = 0;
+    std::atomic<int> cancelled = 0;
+    Broker broker = this->broker();
+    migrate(broker);
+    register_table(broker, jobs());
+    const auto handler = [&](const std::string&) -> asio::awaitable<void> {
+        ++begun;
+        try {
+            co_await pause(1h);
+        } catch (const std::system_error& error) {
+            if (error.code() == asio::error::operation_aborted) ++cancelled;
+            throw;
+        }
+    };
+    broker.subscribe(jobs(), "q", on_executor(executor(), handler)).max_in_flight(3).lease(3s);
+    broker.start();
+    ASSERT_TRUE(eventually([&] { return begun == 3; }));
+
+    EXPECT_EQ(Admin(broker, jobs()).delete_job(1, 0ms), CancelResult::requested);
+    EXPECT_TRUE(eventually([&] { return cancelled == 1 && count("id = 1") == 0; }));
+    session().run("DELETE FROM jobs WHERE id = 2");
+    EXPECT_TRUE(eventually([&] { return cancelled == 2; }));
+    broker.stop();
+    EXPECT_EQ(cancelled, 3);
+    EXPECT_EQ(recorder->all(Event::Kind::stopped).at(0).count, 0U); // none was still running
+    EXPECT_EQ(count("id = 3 AND attempt = 1 AND locked_until IS NULL"), 1);
+}
+
+TEST_P(Coroutines, that_disable_cancellation_finish_in_the_grace_period) {
+    add({.id = 1});
+    std::atomic<bool> begun = false;
+    Broker broker = this->broker();
+    const auto handler = [&](const std::string&,
+                             const Delivery& delivery) -> asio::awaitable<void> {
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        begun = true;
+        while (!delivery.stop_token().stop_requested()) co_await pause(1ms);
+        for (int i = 0; i < 5; ++i) co_await pause(1ms);
+    };
+    broker.subscribe(jobs(), "q", on_executor(executor(), handler));
+    broker.start();
+    ASSERT_TRUE(eventually([&] { return begun.load(); }));
+    broker.stop();
+    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U) << recorder->troubles();
 }
 
 }} // namespace rowq::test

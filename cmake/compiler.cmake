@@ -65,6 +65,18 @@ function(rowq_target target)
     endif()
 endfunction()
 
+# Settings of the libraries. A static Broker can use them before any of their objects has been
+# constructed, and after those have been destroyed. So no static or thread-local object may need either
+# step; see src/foundation/base/never_destroyed.hpp. Only clang has these warnings.
+function(rowq_library target)
+    rowq_target(${target})
+    set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    if(PROJECT_IS_TOP_LEVEL OR ROWQ_WERROR)
+        target_compile_options(${target} PRIVATE
+            "$<$<CXX_COMPILER_ID:Clang,AppleClang>:-Wexit-time-destructors;-Wglobal-constructors>")
+    endif()
+endfunction()
+
 # In a unity build, compiles the target as `count` translation units. Each unit costs about five
 # seconds of template instantiation, so few large ones are cheapest. A hash of the file's name
 # selects its unit: adding a file does not move the others.

@@ -22,11 +22,10 @@ if(NOT rowq_sources)   # CMake requires at least one source
 endif()
 
 add_library(rowq STATIC ${rowq_sources})
-rowq_target(rowq)
+rowq_library(rowq)
 rowq_define_drivers(rowq)
 set_source_files_properties(${PROJECT_SOURCE_DIR}/src/foundation/base/version.cpp PROPERTIES
     COMPILE_DEFINITIONS ROWQ_VERSION="${PROJECT_VERSION}")
-set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON)
 rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(rowq
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
@@ -34,7 +33,8 @@ target_include_directories(rowq
     PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq
     PUBLIC nlohmann_json::nlohmann_json   # header only: the opt-in codec header needs it
-    PRIVATE fmt::fmt ${rowq_cctz} tomlplusplus::tomlplusplus Threads::Threads ${rowq_driver_targets})
+    PRIVATE fmt::fmt ${rowq_cctz} tomlplusplus::tomlplusplus Threads::Threads ${CMAKE_DL_LIBS}
+        ${rowq_driver_targets})
 
 # Gives the tests and the benchmarks access to the internal headers in src/.
 add_library(rowq_internal INTERFACE)

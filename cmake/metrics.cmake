@@ -14,9 +14,8 @@ endif()
 
 file(GLOB rowq_metrics_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/operations/metrics/*.cpp)
 add_library(rowq_metrics STATIC ${rowq_metrics_sources})
-rowq_target(rowq_metrics)
+rowq_library(rowq_metrics)
 rowq_unity(rowq_metrics 1)
-set_target_properties(rowq_metrics PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(rowq_metrics PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq_metrics
     PUBLIC rowq

@@ -10,8 +10,7 @@ endif()
 
 macro(rowq_relay_library name option)   # rowq_relay_library(NAME OPTION SOURCE..)
     add_library(rowq_${name} STATIC ${ARGN})
-    rowq_target(rowq_${name})
-    set_target_properties(rowq_${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    rowq_library(rowq_${name})
     target_include_directories(rowq_${name} PRIVATE ${PROJECT_SOURCE_DIR}/src)   # for foundation/platform
     target_link_libraries(rowq_${name} PRIVATE fmt::fmt Threads::Threads)
     target_link_libraries(rowq_all_relays INTERFACE rowq_${name})

@@ -46,6 +46,9 @@ foreach(source ${processes})
     target_link_libraries(rowq_process_${name} PRIVATE rowq_test_support)
     list(APPEND helpers rowq_process_${name})
 endforeach()
+target_compile_definitions(rowq_process_static_broker PRIVATE
+    ROWQ_WITH_METRICS=$<BOOL:${ROWQ_METRICS}> ROWQ_WITH_RELAY=$<BOOL:${ROWQ_RELAY}>)
+target_link_libraries(rowq_process_static_broker PRIVATE $<TARGET_NAME_IF_EXISTS:rowq_metrics>)
 
 # rowq_test_program(FOLDER TARGET UNITS SOURCE..)
 function(rowq_test_program folder target units)

@@ -194,6 +194,9 @@ void wake_process(std::string_view table, std::string_view queue);
 /// starting, subscribing and pushing throw `closed`, stop() and wake() do nothing, and destruction
 /// is safe; create new ones there. See docs/guides/publishing.md.
 ///
+/// @par Lifetime
+/// A broker may be a static or global object, and may still run when main() returns or exit() is
+/// called. What its handlers use must outlive it. See docs/guides/stopping.md.
 /// @par Thread safety
 /// Methods may be called from any thread. Add and configure subscriptions before start().
 class ROWQ_API Broker {
@@ -210,7 +213,9 @@ public:
     Broker(Broker&&) noexcept;
     /// Shuts this broker down as the destructor does, then takes over the other.
     Broker& operator=(Broker&&) noexcept;
-    /// Stops the broker like stop(), then waits until every handler has returned.
+    /// Stops the broker like stop(), then waits until every handler has returned. If one of its own
+    /// handlers destroys it, as by calling exit(), it only starts the shutdown, and frees nothing.
+    /// An observer or another callback of this broker must not destroy it.
     ~Broker();
 
     /// Subscribes a handler to one queue of a table.

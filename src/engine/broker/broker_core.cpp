@@ -418,11 +418,15 @@ void BrokerCore::run() {
 
 void BrokerCore::stop() {
     if (!claim::CallbackScope::active()) return stop_and_wait();
-    stopper_.start();
+    stop_in_background();
+}
+
+bool BrokerCore::is_called_by_handler() const {
+    return started_ && std::ranges::any_of(consumers_, &consume::Consumer::is_worker_thread);
 }
 
 void BrokerCore::stop_and_wait() {
-    if (started_ && std::ranges::any_of(consumers_, &consume::Consumer::is_worker_thread))
+    if (is_called_by_handler())
         throw Error(
             ErrorCode::invalid_config,
             "a handler cannot call stop(), which waits for handlers: call request_stop(), or "

@@ -64,6 +64,8 @@ public:
     void start();
     void run();
     void stop();
+    void stop_in_background() { stopper_.start(); }
+    [[nodiscard]] bool is_called_by_handler() const;
     void request_stop() noexcept { stop_requested_.set(); }
     void wake(std::string_view table, std::string_view queue);
     void wake(); // wakes all subscriptions

@@ -2,6 +2,7 @@
 
 #include "engine/control/data_format.hpp"
 #include "foundation/base/json_object.hpp"
+#include "foundation/base/never_destroyed.hpp"
 #include "model/table/description.hpp"
 
 #include <rowq/text.hpp>
@@ -33,7 +34,7 @@ std::int64_t required_integer(
 
 // A missing array counts as empty.
 const json::array_t& array_member(const json& object, const char* key) {
-    static const json::array_t none;
+    static const auto& none = never_destroyed<json::array_t>();
     return object.contains(key) ? object[key].get_ref<const json::array_t&>() : none;
 }
 

@@ -29,7 +29,13 @@ Broker& Broker::operator=(Broker&& other) noexcept {
     return *this;
 }
 Broker::~Broker() {
-    if (core_ && !core_->process().is_current()) detail::db::leak_inherited(core_);
+    if (!core_) return;
+    if (!core_->process().is_current()) {
+        detail::db::leak_inherited(core_);
+    } else if (core_->is_called_by_handler()) {
+        // A handler has called exit(), and cannot wait for itself. The other threads still need the core.
+        core_.release()->stop_in_background();
+    }
 }
 
 void Broker::schedule(const AnyTable& table, const Schedule& schedule) {

@@ -1,6 +1,8 @@
 // Identifies this process to operators.
 #pragma once
 
+#include "foundation/base/never_destroyed.hpp"
+
 #include <unistd.h>
 
 #include <array>
@@ -10,10 +12,10 @@ namespace rowq::detail {
 
 // Returns "host:pid".
 [[nodiscard]] inline std::string worker_name() {
-    static const std::string host = [] {
+    static const auto& host = never_destroyed<std::string>([] {
         std::array<char, 256> name{};
         return std::string(gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "");
-    }();
+    }());
     return host + ':' + std::to_string(getpid());
 }
 

@@ -1,8 +1,9 @@
 #include "model/lifecycle/transitions.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
+
 #include <algorithm>
 #include <array>
-#include <memory>
 
 namespace rowq::detail::lifecycle {
 
@@ -64,11 +65,9 @@ std::vector<Transition> make_transitions() {
 
 } // namespace
 
-// Never destroyed, because a worker may still settle a job while the process exits.
 std::span<const Transition> transitions() {
-    static const auto* const all =
-        std::make_unique<std::vector<Transition>>(make_transitions()).release();
-    return *all;
+    static const auto& all = never_destroyed<std::vector<Transition>>(make_transitions());
+    return all;
 }
 
 const Transition* find(State state, Event event) {

@@ -2,6 +2,7 @@
 // docs/reference/options.md follow from it. docs/recipes.md says how to add one.
 #include "operations/config/options.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "operations/config/option_types.hpp"
 #include "operations/config/password_command.hpp"
 
@@ -76,7 +77,8 @@ using Scope = Option::Scope;
 // Each entry has the name, scope, topic, help and default, and then the type, the member and its use.
 // clang-format off
 const auto& broker_declarations() {
-    static const std::vector<Declaration<Config, BrokerOptions>> all{
+    using All = std::vector<Declaration<Config, BrokerOptions>>;
+    static const auto& all = never_destroyed<All>(All{
         {{"on_connect", Scope::connection, "Connections",
           "SQL statements to run on every new connection", "none"},
          types::texts(), &Config::on_connect, use_on_connect},
@@ -104,13 +106,14 @@ const auto& broker_declarations() {
         {{"log_format", Scope::service, "Running as a service",
           "The format of the log on standard error", "text"},
          types::choice<LogFormat>({"text", "json"}), &Config::log_format, use_log_format},
-    };
+    });
     return all;
 }
 
 const auto& subscription_declarations() {
     using From = Config::Subscription;
-    static const std::vector<Declaration<From, Subscription>> all{
+    using All = std::vector<Declaration<From, Subscription>>;
+    static const auto& all = never_destroyed<All>(All{
         {{"workers", Scope::subscription, "Options",
           "How many jobs run at once", "1, or 8 in Python"},
          types::count(max_workers), &From::workers, use_workers},
@@ -147,13 +150,14 @@ const auto& subscription_declarations() {
         {{"sync_settle", Scope::subscription, "Claiming",
           "Commit each outcome before its worker starts the next job", "off"},
          types::flag(), &From::sync_settle, &Subscription::sync_settle},
-    };
+    });
     return all;
 }
 
 const auto& kind_declarations() {
     using From = Config::JobOptions;
-    static const std::vector<Declaration<From, JobOptions>> all{
+    using All = std::vector<Declaration<From, JobOptions>>;
+    static const auto& all = never_destroyed<All>(All{
         {{"max_attempts", Scope::kind, "Failures",
           "Attempts before a job is dead, or unlimited",
           "25, if the table can count attempts and keep dead jobs"},
@@ -168,7 +172,7 @@ const auto& kind_declarations() {
         {{"expires", Scope::kind, "Failures",
           "Let a job expire if it has been due for this long without ever starting", "never"},
          types::positive_duration("expire every job"), &From::expires, &JobOptions::expires},
-    };
+    });
     return all;
 }
 // clang-format on
@@ -206,14 +210,14 @@ void apply_declared(const Config::JobOptions& from, JobOptions& to) {
 namespace rowq {
 
 std::span<const Option> declared_options() {
-    static const auto all = [] {
+    static const auto& all = detail::never_destroyed<std::vector<Option>>([] {
         std::vector<Option> options;
         for (const Option& one : detail::config::kind_declarations()) options.push_back(one);
         for (const Option& one : detail::config::subscription_declarations())
             options.push_back(one);
         for (const Option& one : detail::config::broker_declarations()) options.push_back(one);
         return options;
-    }();
+    }());
     return all;
 }
 

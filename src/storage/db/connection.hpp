@@ -1,6 +1,7 @@
 // The interface to one database session. A "run" is a list of calls that are sent together.
 #pragma once
 
+#include "foundation/base/never_destroyed.hpp"
 #include "storage/db/errors.hpp"
 #include "storage/db/query.hpp"
 
@@ -147,7 +148,7 @@ public:
     virtual void rollback_to_savepoint() = 0;
     // On a server, does what savepoint() does, in the round trip of other calls.
     [[nodiscard]] static Call savepoint_call() {
-        static const Query query("SAVEPOINT rowq_work");
+        static const auto& query = never_destroyed<Query>("SAVEPOINT rowq_work");
         return {&query, {}};
     }
 

@@ -1,6 +1,8 @@
 // The fork handlers behind OwningProcess and CloseOnFork.
 #include "storage/db/fork.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
+
 #include <rowq/error.hpp>
 
 #include <fcntl.h>
@@ -15,7 +17,11 @@ namespace rowq::detail::db {
 
 namespace {
 
-std::mutex close_on_fork_mutex; // held across fork()
+// Guards the list, and is held across fork().
+std::mutex& close_on_fork_mutex() {
+    static auto& mutex = never_destroyed<std::mutex>();
+    return mutex;
+}
 CloseOnFork* close_on_fork_list = nullptr;
 
 } // namespace
@@ -39,21 +45,21 @@ void OwningProcess::check(std::string_view object) const {
 
 CloseOnFork::CloseOnFork(int descriptor) noexcept : descriptor_(descriptor) {
     [[maybe_unused]] static const int registered = pthread_atfork(
-        [] { close_on_fork_mutex.lock(); }, [] { close_on_fork_mutex.unlock(); },
+        [] { close_on_fork_mutex().lock(); }, [] { close_on_fork_mutex().unlock(); },
         [] {
             close_all();
-            close_on_fork_mutex.unlock();
+            close_on_fork_mutex().unlock();
         });
     struct stat status {};
     if (::fstat(descriptor, &status) != 0) return;
     device_ = status.st_dev;
     inode_ = status.st_ino;
-    const std::lock_guard lock(close_on_fork_mutex);
+    const std::lock_guard lock(close_on_fork_mutex());
     next_ = std::exchange(close_on_fork_list, this);
 }
 
 CloseOnFork::~CloseOnFork() {
-    const std::lock_guard lock(close_on_fork_mutex);
+    const std::lock_guard lock(close_on_fork_mutex());
     auto** link = &close_on_fork_list;
     while (*link != nullptr && *link != this) link = &(*link)->next_;
     if (*link != nullptr) *link = next_;

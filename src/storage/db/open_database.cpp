@@ -5,7 +5,10 @@
 
 #include <rowq/error.hpp>
 
+#include <dlfcn.h>
 #include <fmt/format.h>
+
+#include <cstdint>
 
 namespace rowq::detail::db {
 
@@ -21,9 +24,20 @@ namespace {
             database, library, package));
 }
 
+// On its first use, OpenSSL arranges to free its state in exit(). That would happen before a static
+// Broker is destroyed, while the TLS connections of its drivers and relays are in use. This call has no
+// effect if OpenSSL has been used already. rowq does not link OpenSSL itself; the client libraries may.
+void keep_openssl_during_exit() noexcept {
+    constexpr std::uint64_t no_atexit = 0x80000; // OPENSSL_INIT_NO_ATEXIT
+    using Init = int (*)(std::uint64_t options, const void* settings);
+    if (const auto init = reinterpret_cast<Init>(::dlsym(RTLD_DEFAULT, "OPENSSL_init_crypto")))
+        init(no_atexit, nullptr);
+}
+
 } // namespace
 
 std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
+    keep_openssl_during_exit();
     if (options.dialect && scheme_of(url) != Scheme::postgres)
         throw Error(
             ErrorCode::invalid_config,

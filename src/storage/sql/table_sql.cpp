@@ -1,6 +1,7 @@
 // The column expressions that all dialects share.
 #include "storage/sql/table_sql.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "storage/sql/schema/column_types.hpp"
 
 #include <algorithm>
@@ -8,7 +9,7 @@
 namespace rowq::detail::sql {
 
 const Catalog& TableSql::no_catalog() {
-    static const Catalog none;
+    static const auto& none = never_destroyed<Catalog>();
     return none;
 }
 

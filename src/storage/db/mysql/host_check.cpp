@@ -1,5 +1,6 @@
 #include "storage/db/mysql/host_check.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/mysql/connection.hpp"
 
@@ -25,7 +26,7 @@ public:
     // super_read_only, which Group Replication sets on its secondaries, implies read_only. That is
     // an enumeration in newer versions of MariaDB.
     std::string_view obstacle(std::chrono::milliseconds timeout) override {
-        static const Query read_only(
+        static const auto& read_only = never_destroyed<Query>(
             "SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF') OR @@innodb_read_only");
         frame_.limits.response = timeout;
         if (is_galera() && !is_in_primary_component())
@@ -35,7 +36,8 @@ public:
 
 private:
     [[nodiscard]] bool is_galera() {
-        static const Query setting("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'");
+        static const auto& setting =
+            never_destroyed<Query>("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'");
         if (!is_galera_) {
             const auto found = ask(setting);
             is_galera_ = found.rows() > 0 && as_text(found.at(0, 1)) != "OFF";
@@ -44,7 +46,7 @@ private:
     }
 
     [[nodiscard]] bool is_in_primary_component() {
-        static const Query status(
+        static const auto& status = never_destroyed<Query>(
             "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status')");
         const auto found = ask(status);
         for (std::size_t row = 0; row < found.rows(); ++row) {

@@ -1,5 +1,6 @@
 #include "storage/db/mysql/session_state.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/mysql/connect.hpp"
 #include "storage/db/mysql/connection.hpp"
@@ -80,8 +81,8 @@ Result MysqlSessionState::command(std::string_view text) {
 }
 
 MysqlSessionState::Snapshot MysqlSessionState::snapshot() {
-    static const std::string for_mysql = snapshot_query(false);
-    static const std::string for_mariadb = snapshot_query(true);
+    static const auto& for_mysql = never_destroyed<std::string>(snapshot_query(false));
+    static const auto& for_mariadb = never_destroyed<std::string>(snapshot_query(true));
     const auto result =
         command(mariadb_connection(connection_.handle_.get()) != 0 ? for_mariadb : for_mysql);
     Snapshot statements;

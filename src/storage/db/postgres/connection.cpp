@@ -1,6 +1,7 @@
 // Prepares and pipelines statements on one PostgreSQL connection.
 #include "storage/db/postgres/connection.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/platform/socket_options.hpp"
 #include "storage/db/postgres/error.hpp"
 #include "storage/db/postgres/lock_monitor.hpp"
@@ -43,16 +44,16 @@ bool reports_writable(const PGconn* connection) {
 }
 
 const Query& begin_query(std::optional<Isolation> isolation) {
-    static const Query plain{"BEGIN"};
-    static const std::array levels{
+    static const auto& plain = never_destroyed<Query>("BEGIN");
+    static const auto& levels = never_destroyed<std::array<Query, 4>>(std::array{
         Query{"BEGIN ISOLATION LEVEL READ UNCOMMITTED"},
         Query{"BEGIN ISOLATION LEVEL READ COMMITTED"},
         Query{"BEGIN ISOLATION LEVEL REPEATABLE READ"},
-        Query{"BEGIN ISOLATION LEVEL SERIALIZABLE"}};
+        Query{"BEGIN ISOLATION LEVEL SERIALIZABLE"}});
     return isolation ? levels.at(static_cast<std::size_t>(*isolation)) : plain;
 }
 const Query& commit_query() {
-    static const Query verb{"COMMIT"};
+    static const auto& verb = never_destroyed<Query>("COMMIT");
     return verb;
 }
 
@@ -448,7 +449,7 @@ void PostgresConnection::rollback_to_savepoint() {
 
 // A server with a custom dialect may not support the planner settings.
 std::span<const Query> PostgresConnection::planner_reset() const noexcept {
-    static const auto queries = planner_reset_queries();
+    static const auto& queries = never_destroyed<std::vector<Query>>(planner_reset_queries());
     if (shared_.dialect) return {};
     return queries;
 }

@@ -1,4 +1,5 @@
 // Creates PostgreSQL connections and reads the server's version and capabilities.
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/drivers.hpp"
 #include "storage/db/postgres/connect.hpp"
@@ -19,7 +20,7 @@ public:
     PostgresHostCheck(PgHandle handle, PgShared& shared) : connection_(std::move(handle), shared) {}
 
     std::string_view obstacle(std::chrono::milliseconds timeout) override {
-        static const Query query("SHOW transaction_read_only");
+        static const auto& query = never_destroyed<Query>("SHOW transaction_read_only");
         const auto answer =
             connection_.run(std::array{Call{&query, {}}}, {.limits = {.response = timeout}});
         return as_text(answer.front().at(0, 0)) == "off" ? "" : "the server is read-only";

@@ -1,6 +1,7 @@
 // Queries the server for sessions that wait for a lock.
 #include "storage/db/postgres/lock_monitor.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/postgres/connect.hpp"
 #include "storage/db/postgres/connection.hpp"
@@ -27,7 +28,7 @@ bool PgLockMonitor::waits_for_lock(int backend_pid) {
 }
 
 void PgLockMonitor::refresh() {
-    static const Query query(
+    static const auto& query = never_destroyed<Query>(
         "SELECT pid, pg_backend_pid() FROM pg_locks JOIN pg_stat_activity USING (pid) "
         "WHERE NOT granted AND datname = current_database() AND usename = session_user");
     const auto timeout = std::min(std::chrono::milliseconds(5'000), shared_.statement_timeout);

@@ -1,5 +1,6 @@
 // Any error aborts a PostgreSQL transaction, so OptionalWrites need a savepoint. It is released before the
 // run's own calls. After an error, the savepoint therefore exists only if an optional write was at fault.
+#include "foundation/base/never_destroyed.hpp"
 #include "storage/db/postgres/connection.hpp"
 
 #include <algorithm>
@@ -17,7 +18,7 @@ struct SavepointQueries {
 constexpr std::size_t calls_before_writes = 2;
 
 std::vector<Call> under_savepoint(std::span<const Call> writes, const Frame& frame) {
-    static const SavepointQueries queries;
+    static const auto& queries = never_destroyed<SavepointQueries>();
     std::vector calls{make_call(queries.set), make_call(queries.limit_lock_waits)};
     calls.insert(calls.end(), writes.begin(), writes.end());
     calls.push_back(make_call(queries.release));

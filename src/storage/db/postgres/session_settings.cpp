@@ -1,5 +1,7 @@
 #include "storage/db/postgres/session_settings.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
+
 #include <fmt/format.h>
 
 #include <array>
@@ -75,7 +77,7 @@ std::string session_settings(bool checked) {
 std::string select_has_citus() { return fmt::format("VALUES ({})", has_citus); }
 
 const std::string& transaction_settings() {
-    static const std::string text = [] {
+    static const auto& text = never_destroyed<std::string>([] {
         std::string all = "VALUES (";
         const auto add = [&](std::span<const Setting> settings) {
             for (const auto& [name, value] : settings)
@@ -85,18 +87,18 @@ const std::string& transaction_settings() {
         add(planner_limits);
         add(per_transaction);
         return all + citus_plan_mode(true) + ")";
-    }();
+    }());
     return text;
 }
 
 // Citus forwards the text of each SET LOCAL, but not set_config() or the session's settings.
 const std::vector<std::string>& data_node_settings() {
-    static const auto statements = [] {
+    static const auto& statements = never_destroyed<std::vector<std::string>>([] {
         std::vector<std::string> all{"SET LOCAL citus.propagate_set_commands = 'local'"};
         for (const auto& [name, value] : planner_limits)
             all.push_back(fmt::format("SET LOCAL {} = '{}'", name, value));
         return all;
-    }();
+    }());
     return statements;
 }
 

@@ -1,5 +1,6 @@
 #include "storage/db/postgres/session_state.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/postgres/connect.hpp"
 #include "storage/db/postgres/connection.hpp"
@@ -83,14 +84,14 @@ Query suspend_query(SettingValues baseline, bool pooled) {
 
 // The query that restores a handler's settings, passed as parameters. Sets the user and role last.
 const Query& resume_query() {
-    static const Query query = [] {
+    static const auto& query = never_destroyed<Query>([] {
         std::vector<std::string> columns(suspended_settings.size());
         for (std::size_t i = 0; i < columns.size(); ++i)
             columns[i] =
                 set_if_different(suspended_settings.at(i), fmt::format("${}", i + 1), true);
         std::rotate(columns.begin(), columns.begin() + identity_settings, columns.end());
         return values_query(columns);
-    }();
+    }());
     return query;
 }
 
@@ -161,9 +162,9 @@ void PgSessionState::run_script(const std::string& statements) {
 // Records rowq's session settings, once per connection. Uses SHOW, which takes no snapshot, so the
 // handler can still run SET TRANSACTION.
 void PgSessionState::read_baseline() {
-    static const Query all("SHOW ALL");
-    static const Query user("SHOW session_authorization");
-    static const Query role("SHOW role");
+    static const auto& all = never_destroyed<Query>("SHOW ALL");
+    static const auto& user = never_destroyed<Query>("SHOW session_authorization");
+    static const auto& role = never_destroyed<Query>("SHOW role");
     const auto shown =
         connection_.run_directly(std::array{Call{&all, {}}, Call{&user, {}}, Call{&role, {}}}, {});
     const auto text = [](const Value& value) { return as_text(value).value_or(""); };
@@ -180,8 +181,9 @@ void PgSessionState::read_baseline() {
 
 // Reads the value that changes when a handler ends the transaction and begins another.
 Value PgSessionState::read_marker() {
-    static const Query setting(fmt::format("SHOW {}", transaction_marker));
-    static const Query start(fmt::format("VALUES ({})", transaction_start));
+    static const auto& setting = never_destroyed<Query>(fmt::format("SHOW {}", transaction_marker));
+    static const auto& start =
+        never_destroyed<Query>(fmt::format("VALUES ({})", transaction_start));
     const Query& query = connection_.shared_.pools_transactions() ? start : setting;
     return connection_.run_directly(std::array{Call{&query, {}}}, {}).front().at(0, 0);
 }
@@ -245,8 +247,9 @@ Results PgSessionState::suspend_and_run(std::span<const Call> calls, const Frame
 Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
     if (!frame.commit) return suspend_and_run(calls, frame);
     // Fire deferred triggers under the handler's settings, and commit with its synchronous_commit.
-    static const Query fire_deferred("SET CONSTRAINTS ALL IMMEDIATE");
-    static const Query durability("VALUES (set_config('synchronous_commit', $1, true))");
+    static const auto& fire_deferred = never_destroyed<Query>("SET CONSTRAINTS ALL IMMEDIATE");
+    static const auto& durability =
+        never_destroyed<Query>("VALUES (set_config('synchronous_commit', $1, true))");
     try {
         Frame open = frame;
         open.commit = false;
@@ -267,8 +270,8 @@ Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
 // transaction and would drop rowq's prepared statements and advisory locks.
 void PgSessionState::add_reset(std::vector<Call>& calls) {
     was_reset_ = true;
-    static const std::array queries{
-        Query("RESET ALL"), Query("CLOSE ALL"), Query("UNLISTEN *"), Query("DISCARD TEMP")};
+    static const auto& queries = never_destroyed<std::array<Query, 4>>(std::array{
+        Query("RESET ALL"), Query("CLOSE ALL"), Query("UNLISTEN *"), Query("DISCARD TEMP")});
     for (const Query& query : queries) calls.push_back({&query, {}});
     calls.push_back({&restore_, {}});
 }

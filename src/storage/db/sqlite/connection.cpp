@@ -1,6 +1,7 @@
 // Runs statements and transactions on an SQLite connection.
 #include "storage/db/sqlite/connection.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/sqlite/error.hpp"
 
@@ -72,7 +73,7 @@ struct TransactionQueries {
     Query rollback_to{"ROLLBACK TO rowq_run"};
 };
 const TransactionQueries& control() {
-    static const TransactionQueries queries;
+    static const auto& queries = never_destroyed<TransactionQueries>();
     return queries;
 }
 

@@ -1,5 +1,6 @@
 #include "storage/db/sqlite/database.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/platform/files.hpp"
 #include "storage/db/database.hpp"
@@ -47,7 +48,7 @@ public:
         maybe_changed_ |= log_->was_written();
         if (!maybe_changed_) return false;
         try {
-            static const Query data_version{"PRAGMA data_version"};
+            static const auto& data_version = never_destroyed<Query>("PRAGMA data_version");
             const std::array calls{Call{&data_version, {}}};
             const auto results = database_.write(calls, {.response = commit_poll_wait});
             const std::int64_t version = as_integer(results.front().at(0, 0)).value();

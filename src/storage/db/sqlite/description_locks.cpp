@@ -1,5 +1,7 @@
 #include "storage/db/sqlite/description_locks.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
+
 #include <rowq/error.hpp>
 #include <rowq/native/sqlite.hpp>
 
@@ -128,14 +130,24 @@ void occupy_standard_streams() noexcept {
 // open() and close() tries again to close the latter. Thread safe.
 class LockableFiles {
 public:
-    // Never destroyed, because SQLite may be used during exit().
+    // A child shares its parent's descriptions, and would keep their locks after the parent has
+    // died. It has no POSIX locks yet, so it can close descriptors freely. CloseOnFork is not enough
+    // here: it would miss a fork() between opening a descriptor and registering it.
+    LockableFiles() {
+        pthread_atfork(
+            [] { instance().mutex_.lock(); }, [] { instance().mutex_.unlock(); },
+            [] {
+                LockableFiles& self = instance();
+                for (auto& [identity, file] : self.files_) file.close_unlent();
+                self.files_.clear();
+                self.lent_.clear();
+                self.mutex_.unlock();
+            });
+    }
+
     [[nodiscard]] static LockableFiles& instance() {
-        static union Undestroyed {
-            Undestroyed() : files() {}
-            ~Undestroyed() {} // NOLINT(modernize-use-equals-default): it would be deleted
-            LockableFiles files;
-        } undestroyed;
-        return undestroyed.files;
+        static auto& files = never_destroyed<LockableFiles>();
+        return files;
     }
 
     // Returns a descriptor, or -1 with errno set.
@@ -189,21 +201,6 @@ public:
     }
 
 private:
-    // A child shares its parent's descriptions, and would keep their locks after the parent has
-    // died. It has no POSIX locks yet, so it can close descriptors freely. CloseOnFork is not enough
-    // here: it would miss a fork() between opening a descriptor and registering it.
-    LockableFiles() {
-        pthread_atfork(
-            [] { instance().mutex_.lock(); }, [] { instance().mutex_.unlock(); },
-            [] {
-                LockableFiles& self = instance();
-                for (auto& [identity, file] : self.files_) file.close_unlent();
-                self.files_.clear();
-                self.lent_.clear();
-                self.mutex_.unlock();
-            });
-    }
-
     // Opens another descriptor. Returns its file, which is a different one each time if the path is
     // being replaced, or null with errno set.
     [[nodiscard]] LockableFile* add(const char* path, int flags, int mode) {

@@ -1,5 +1,6 @@
 // The MySQL and MariaDB dialect. The SQL assumes a session in which || concatenates and a backslash
 // in a string is an ordinary character.
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/mysql_literal.hpp"
 #include "storage/sql/claims/settlement.hpp"
@@ -285,12 +286,12 @@ std::string Mysql::index_ddl(const TableSpec& table, const IndexParts& index) co
 } // namespace
 
 const Dialect& mysql_dialect() {
-    static const Mysql dialect("MySQL", {8, 0}, false);
+    static const auto& dialect = never_destroyed<Mysql>("MySQL", Version{8, 0}, false);
     return dialect;
 }
 
 const Dialect& mariadb_dialect() {
-    static const Mysql dialect("MariaDB", {10, 6}, true);
+    static const auto& dialect = never_destroyed<Mysql>("MariaDB", Version{10, 6}, true);
     return dialect;
 }
 

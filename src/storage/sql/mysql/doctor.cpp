@@ -1,6 +1,7 @@
 // MySQL and MariaDB: the queries of Admin::doctor().
 #include "storage/sql/reports/doctor.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/reports/job_locks.hpp"
 
@@ -433,12 +434,12 @@ ReadPlan MysqlDoctorSql::read_plan(const db::Result& result) const {
 } // namespace
 
 const DoctorSql& mysql_doctor_sql() {
-    static const MysqlDoctorSql queries(false);
+    static const auto& queries = never_destroyed<MysqlDoctorSql>(false);
     return queries;
 }
 
 const DoctorSql& mariadb_doctor_sql() {
-    static const MysqlDoctorSql queries(true);
+    static const auto& queries = never_destroyed<MysqlDoctorSql>(true);
     return queries;
 }
 

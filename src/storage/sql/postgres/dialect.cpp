@@ -1,6 +1,7 @@
 // The PostgreSQL dialect. Needs version 12 for MATERIALIZED (and 11 for hashtextextended).
 #include "storage/sql/dialect.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/postgres/claim_plan.hpp"
@@ -404,7 +405,7 @@ std::string Postgres::index_ddl(const TableSpec& table, const IndexParts& index)
 } // namespace
 
 const Dialect& postgres_dialect() {
-    static const Postgres dialect;
+    static const auto& dialect = never_destroyed<Postgres>();
     return dialect;
 }
 

@@ -1,6 +1,7 @@
 // PostgreSQL: the queries of Admin::doctor().
 #include "storage/sql/reports/doctor.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/postgres/partitions.hpp"
@@ -584,7 +585,7 @@ ReadPlan PostgresDoctorSql::read_plan(const db::Result& result) const {
 } // namespace
 
 const DoctorSql& postgres_doctor_sql() {
-    static const PostgresDoctorSql queries;
+    static const auto& queries = never_destroyed<PostgresDoctorSql>();
     return queries;
 }
 

@@ -1,5 +1,6 @@
 // The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
 // Timestamps are stored as text in the format of base/value_conversions.hpp.
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/schema/column_types.hpp"
@@ -199,7 +200,7 @@ std::string Sqlite::index_ddl(const TableSpec& table, const IndexParts& index) c
 } // namespace
 
 const Dialect& sqlite_dialect() {
-    static const Sqlite dialect;
+    static const auto& dialect = never_destroyed<Sqlite>();
     return dialect;
 }
 

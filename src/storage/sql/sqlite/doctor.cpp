@@ -1,6 +1,7 @@
 // SQLite: the queries of Admin::doctor().
 #include "storage/sql/reports/doctor.hpp"
 
+#include "foundation/base/never_destroyed.hpp"
 #include "foundation/base/value_conversions.hpp"
 
 #include <fmt/format.h>
@@ -112,7 +113,7 @@ ReadPlan SqliteDoctorSql::read_plan(const db::Result& result) const {
 } // namespace
 
 const DoctorSql& sqlite_doctor_sql() {
-    static const SqliteDoctorSql queries;
+    static const auto& queries = never_destroyed<SqliteDoctorSql>();
     return queries;
 }
 

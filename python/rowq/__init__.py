@@ -36,6 +36,7 @@ from ._job_list import JobFilter, Jobs
 from ._jobs import Job, JobGroup, JobGroupStatus, JobInfo, JobResult
 from ._pushes import NewJob, Push, PushOptions
 from ._steps import Steps
+from ._task_log import JobLogFilter, RunLogHandler
 from ._tasks import Task
 from ._worker import Worker, WorkerOptions
 
@@ -62,6 +63,7 @@ __all__ = [
     "JobGroup",
     "JobGroupStatus",
     "JobInfo",
+    "JobLogFilter",
     "JobResult",
     "Jobs",
     "NewJob",
@@ -70,6 +72,7 @@ __all__ = [
     "PushOptions",
     "RetryAfter",
     "RunFilter",
+    "RunLogHandler",
     "RunRecord",
     "RunStats",
     "SchemaError",

@@ -182,7 +182,7 @@ class Delivery:
         self._job.set_progress(fraction, message)
 
     def log(self, text: str) -> None:
-        """Adds a line to this run's log in the history, as `logging` does. Prints nothing."""
+        """Adds a line to this run's log in the history. Bypasses `logging`, and prints nothing."""
         self._job.log(text.encode(errors="replace").decode())
 
     def parents(self) -> list[JobResult[Any]]:

@@ -9,6 +9,7 @@ A task or a library may swallow the exception and return half-done work, as scik
 `KeyboardInterrupt`. So the job remembers the cause in `forced_by`, and no value counts after that.
 """
 
+import logging
 import os
 import signal
 import sys
@@ -27,6 +28,7 @@ R = TypeVar("R")
 _jobs: dict[int, _native.Job] = {}  # those whose functions are running, by thread
 _awaited: dict[int, list[Callable[[], object]]] = {}  # what a thread was waiting for
 _signalled_threads: set[int] = set()  # the main thread, once it has the signal handler
+_STREAM_WRITES = (logging.StreamHandler.emit.__code__, logging.StreamHandler.flush.__code__)
 os.register_at_fork(after_in_child=_jobs.clear)
 
 
@@ -132,10 +134,12 @@ def _due_cause(job: _native.Job) -> str:
 
 
 def _may_raise_in(frame: FrameType) -> bool:
-    """`logging` could be left with a lock that all tasks need.
+    """`logging` could be left with a lock that all tasks need, except while it writes to a stream.
 
     The coroutine of `async_to_sync` would go on unseen, and may need this thread.
     """
+    if frame.f_code in _STREAM_WRITES:  # a task that logs in a loop is nearly always found there
+        return _is_in_task(frame)
     callers = (module_of(one) for one, _ in traceback.walk_stack(frame))
     waiter = next((one for one in callers if one not in ("threading", "queue")), "")
     return waiter not in ("logging", "asgiref.current_thread_executor") and _is_in_task(frame)

@@ -5,13 +5,33 @@ import logging
 from datetime import UTC, datetime
 
 from ._connector import logger
+from ._task_log import JobLogFilter, RunLogHandler
 
 
 def configure_default_log(as_json: bool) -> None:
-    if not logger.hasHandlers():
-        handler = logging.StreamHandler()
-        handler.setFormatter(_JsonLog() if as_json else _TextLog())
-        logging.basicConfig(level=logging.INFO, handlers=[handler])
+    if logger.hasHandlers():
+        return
+    printing, storing = logging.StreamHandler(), RunLogHandler(logging.INFO)
+    printing.setFormatter(_JsonLog() if as_json else _TextLog())
+    printing.addFilter(JobLogFilter())
+    storing.addFilter(lambda record: _handlers_of(record) <= {printing, storing})
+    logging.root.setLevel(logging.INFO)
+    logging.root.addHandler(printing)
+    logging.root.addHandler(storing)
+
+
+def _handlers_of(record: logging.LogRecord) -> set[logging.Handler]:
+    """Returns the handlers that get a record which reaches the root logger.
+
+    The app may have a handler on another logger, or add one later. That handler may hide secrets,
+    so rowq does not store its records unasked.
+    """
+    found: set[logging.Handler] = set()
+    source: logging.Logger | None = logging.getLogger(record.name)
+    while source:
+        found.update(one for one in source.handlers if not isinstance(one, logging.NullHandler))
+        source = source.parent
+    return found
 
 
 class _TextLog(logging.Formatter):

@@ -1,48 +1,59 @@
-"""Copies what a task logs into the log of its run, and tells each record its job.
-
-A handler on the root logger would not do. It would miss loggers that do not propagate, be removed
-by `dictConfig`, and switch off `basicConfig` and the handler of last resort. A record factory would
-see records before the filters that remove secrets. So this module wraps `Logger.callHandlers`.
-"""
+"""A handler that stores what a task logs, and a filter that tells each record its job."""
 
 import contextlib
 import copy
 import logging
-import sys
-import threading
 import time
 
+from ._connector import logger
 from ._delivery import current
-from ._interrupts import raise_if_due
+from ._errors import ConfigError
 
-_installed = threading.Lock()  # acquired once, and never released
-_formatter = logging.Formatter(
+_default_formatter = logging.Formatter(
     "%(asctime)s.%(msecs)03dZ %(levelname)s %(name)s: %(message)s", "%H:%M:%S"
 )
-_formatter.converter = time.gmtime
+_default_formatter.converter = time.gmtime
 
 
-def capture_task_logs() -> None:
-    """Applies to the whole process from now on. Safe to repeat."""
-    if not _installed.acquire(blocking=False):
-        return
-    call_handlers = logging.Logger.callHandlers
+class RunLogHandler(logging.Handler):
+    """A `logging.Handler` that stores a task's records in the database, as the log of its run.
 
-    def with_job(self: logging.Logger, record: logging.LogRecord) -> None:
-        fields, delivery = vars(record), current.get(None)
+    Its level, filters and formatter apply as for any handler, and those of other handlers do not.
+    The default format has the time in UTC, the level, the logger and the message. It ignores
+    records from outside a task, and those of the logger `rowq`. It finds the job in the caller's
+    context, so it does not work behind a `QueueHandler`. Thread safe. The log is stored when the
+    run ends.
+    """
+
+    def format(self, record: logging.LogRecord) -> str:
+        """Returns the text to store."""
+        # A formatter leaves the traceback's text in the record, where later handlers would find it.
+        return (self.formatter or _default_formatter).format(copy.copy(record))
+
+    def emit(self, record: logging.LogRecord) -> None:
+        """Adds the record to the log of the calling task's run."""
         # A task's push also forwards the engine's records, which may be about any job.
-        job = delivery._job if delivery and "rowq" not in fields else None
-        if job:
+        if (delivery := current.get(None)) and record.name != logger.name:
+            try:
+                text = self.format(record)
+                with contextlib.suppress(ConfigError):  # a task's forked child has no job
+                    delivery.log(text)
+            except Exception:
+                self.handleError(record)
+
+
+class JobLogFilter(logging.Filter):
+    """A `logging.Filter` that tells a handler's formatter which job a record is about.
+
+    Such a record gets the job's id in its attribute `rowq_id`, and a dictionary with `id`, `kind`
+    and `attempt` in `rowq`. Other records get neither. Thread safe.
+    """
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        """Adds the attributes. Lets every record pass."""
+        fields = vars(record)
+        if "rowq" not in fields and (job := current.get(None)):  # the engine's records have it
             fields["rowq"] = {"id": job.id, "kind": job.kind, "attempt": job.attempt}
         if isinstance(about := fields.get("rowq"), dict) and "id" in about:
             fields["rowq_id"] = about["id"]
-        call_handlers(self, record)
-        # Libraries put tokens into debug lines, which an application may hide by a handler's level.
-        if delivery and job and record.levelno >= logging.INFO:
-            # The application's handlers report a malformed record. A forked child has no job.
-            with contextlib.suppress(Exception):
-                delivery.log(_formatter.format(copy.copy(record)))
-        if job:
-            raise_if_due(sys._getframe(1))
-
-    logging.Logger.callHandlers = with_job  # type: ignore[method-assign]
+        return True

@@ -31,7 +31,6 @@ from ._interrupts import interrupt_threads
 from ._option_types import DeclaredWorkerOptions
 from ._options import declared
 from ._outcomes import Outcomes
-from ._task_log import capture_task_logs
 from ._task_runner import TaskRunner
 from ._tasks import Task
 from ._values import Duration, microseconds
@@ -174,7 +173,6 @@ class Worker:
         if mode is _native.Mode.SUPERVISED:  # or a first job's crash would count as a failed start
             with contextlib.suppress(OSError), open(control, "wb", closefd=False) as channel:
                 channel.write(self._native.status().encode())
-        capture_task_logs()
         self._threads = 1
         spawn(self._watch, mode, control)
         spawn(self._tick)

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import logging
+import os
 import threading
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -54,9 +55,10 @@ def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, caps
         record.msg = record.msg.replace("hunter2", "***")
         return True
 
-    log, handler = logging.Logger("shop", logging.INFO), logging.StreamHandler()
-    handler.addFilter(scrub)
-    log.addHandler(handler)
+    log = logging.Logger("shop", logging.INFO)
+    for handler in rowq.RunLogHandler(), logging.StreamHandler():
+        handler.addFilter(scrub)
+        log.addHandler(handler)
     log.addFilter(lambda record: record.msg != "filtered")
     together = threading.Barrier(4)
 
@@ -78,12 +80,80 @@ def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, caps
     assert sorted(capsys.readouterr().err.splitlines()) == lines
 
 
+def test_a_worker_stores_no_log_unless_asked_and_leaves_logging_as_it_is(app):
+    log = logging.Logger("shop", logging.INFO)
+    log.addHandler(logging.StreamHandler())
+    job = app.task(lambda: log.warning("the password is hunter2")).push()
+    drain(app)
+    assert job.runs()[0].log == ""
+    assert logging.Logger.callHandlers.__module__ == "logging"
+
+
+def test_the_run_log_handler_obeys_its_level_filter_and_formatter(app):
+    class Masking(logging.Formatter):
+        def format(self, record):
+            return super().format(record).replace("hunter2", "***")
+
+    log, handler = logging.Logger("shop", logging.INFO), rowq.RunLogHandler(logging.WARNING)
+    handler.setFormatter(Masking("%(rowq_id)s %(message)s"))
+    handler.addFilter(rowq.JobLogFilter())
+    handler.addFilter(lambda record: "token" not in record.msg)
+    log.addHandler(handler)
+
+    @app.task
+    def task():
+        log.info("below the level")
+        log.error("token 123")
+        log.error("password %s", "hunter2")
+
+    job = task.push()
+    log.error("outside a task")
+    drain(app)
+    assert job.runs()[0].log == f"{job.id} password ***\n"
+
+
+@pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")
+def test_the_run_log_handler_ignores_a_tasks_forked_child(app):
+    log, handler = logging.Logger("shop"), rowq.RunLogHandler()
+    handler.handleError = lambda record: os._exit(1)
+    log.addHandler(handler)
+
+    @app.task(keep_result=True)
+    def task():
+        if (child := os.fork()) == 0:
+            log.error("in the child")
+            os._exit(0)
+        return os.waitpid(child, 0)[1]
+
+    job = task.push()
+    drain(app)
+    assert (job.result(0), job.runs()[0].log) == (0, "")
+
+
+@pytest.mark.parametrize("logger", ["", "shop"])
+@pytest.mark.parametrize("when", ["configure()", "app.on_worker_start(configure)"])
+def test_a_worker_command_stores_nothing_that_the_app_handles(app, start, logger, when):
+    Path("mail.py").write_text(f"""
+import logging, rowq
+app = rowq.App()
+def configure(): logging.getLogger({logger!r}).addHandler(logging.FileHandler("masked"))
+{when}
+@app.task
+def send(): logging.getLogger("shop.mail").warning("hunter2")
+""")
+    job = app.external("mail.send").push()
+    assert start("rowq-worker", "mail", "--drain").wait(SOON) == 0
+    assert "hunter2" in Path("masked").read_text()
+    assert job.runs()[0].log == ""
+
+
 def test_a_shutdown_is_recorded_as_an_interruption_with_the_log(app):
-    started = threading.Event()
+    started, log = threading.Event(), logging.Logger("shop")
+    log.addHandler(rowq.RunLogHandler())
 
     @app.task
     async def endless():
-        logging.getLogger("shop").warning("halfway")
+        log.warning("halfway")
         started.set()
         await asyncio.Event().wait()
 

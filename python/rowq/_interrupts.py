@@ -4,8 +4,12 @@ Python can raise in another thread, but at any place, and not during a blocking 
 only while the thread's stack shows the task's own code, and takes back an exception that is still
 pending when that code returns. `_blocking_calls` then ends the call in which the thread waits. On
 the main thread, a signal does both. Each run is interrupted once, so that it can clean up.
+
+A task or a library may swallow the exception and return half-done work, as scikit-learn does on
+`KeyboardInterrupt`. So the job remembers the cause in `forced_by`, and no value counts after that.
 """
 
+import logging
 import os
 import signal
 import sys
@@ -24,6 +28,7 @@ R = TypeVar("R")
 _jobs: dict[int, _native.Job] = {}  # those whose functions are running, by thread
 _awaited: dict[int, list[Callable[[], object]]] = {}  # what a thread was waiting for
 _signalled_threads: set[int] = set()  # the main thread, once it has the signal handler
+_STREAM_WRITES = (logging.StreamHandler.emit.__code__, logging.StreamHandler.flush.__code__)
 os.register_at_fork(after_in_child=_jobs.clear)
 
 
@@ -75,29 +80,34 @@ def _boundary(function: Callable[..., R], args: Any, kwargs: Any) -> R:
 def cause_for_task(job: _native.Job) -> str:
     """Returns why the job has to stop. A task that has been told so gets no further exception."""
     cause = job.interruption
-    if cause in _BY_CAUSE and _jobs.get(threading.get_ident()) is job:
+    if cause in _BY_CAUSE and is_thread_of(job):
         job.note_interrupted()
     return cause
 
 
-def raise_if_due(caller: FrameType | None = None) -> None:
-    """For calls in which a task may spend all its time. `caller` must then be the task's code."""
+def is_thread_of(job: _native.Job) -> bool:
+    """Whether the calling thread runs the job's `def`, and so is the one that gets interrupted."""
+    return _jobs.get(threading.get_ident()) is job
+
+
+def raise_if_due() -> None:
+    """For calls in which a task may spend all its time."""
     job = _jobs.get(threading.get_ident())
-    if job and (error := _due_error(job)) and (caller is None or _is_in_task(caller)):
-        job.note_interrupted()
-        raise error
+    if job and (cause := _due_cause(job)):
+        job.note_forced(cause)
+        raise _BY_CAUSE[cause]
 
 
 def interrupt_threads() -> None:
     """Call it regularly, because a thread may be at a place where it cannot be interrupted."""
     for thread, job in _jobs.copy().items():
-        if thread in _signalled_threads or not (error := _due_error(job)):
+        if thread in _signalled_threads or not (cause := _due_cause(job)):
             continue
         frame = sys._current_frames().get(thread)
         if not (frame and _jobs.get(thread) is job and _may_raise_in(frame)):
             continue
         _awaited[thread] = awaited_work(frame)
-        if job.raise_in_thread(thread, frame, error):
+        if job.raise_in_thread(thread, frame, _BY_CAUSE[cause], cause):
             end_blocking_call(thread, frame)
         else:
             _awaited.pop(thread, None)
@@ -111,22 +121,25 @@ def handle_interrupt_signal() -> None:
 
 def _on_signal(number: int, frame: FrameType | None) -> None:
     job = _jobs.get(threading.get_ident())
-    if job and frame and _may_raise_in(frame) and (error := _due_error(job)):
-        job.note_interrupted()
+    if job and frame and _may_raise_in(frame) and (cause := _due_cause(job)):
+        job.note_forced(cause)
         _awaited[threading.get_ident()] = awaited_work(frame)
         kill_awaited_process(frame)
-        raise error
+        raise _BY_CAUSE[cause]
 
 
-def _due_error(job: _native.Job) -> type[Interrupted] | None:
-    return None if job.was_interrupted else _BY_CAUSE.get(job.interruption)
+def _due_cause(job: _native.Job) -> str:
+    cause = job.interruption
+    return cause if cause in _BY_CAUSE and not job.was_interrupted else ""
 
 
 def _may_raise_in(frame: FrameType) -> bool:
-    """`logging` could be left with a lock that all tasks need.
+    """`logging` could be left with a lock that all tasks need, except while it writes to a stream.
 
     The coroutine of `async_to_sync` would go on unseen, and may need this thread.
     """
+    if frame.f_code in _STREAM_WRITES:  # a task that logs in a loop is nearly always found there
+        return _is_in_task(frame)
     callers = (module_of(one) for one, _ in traceback.walk_stack(frame))
     waiter = next((one for one in callers if one not in ("threading", "queue")), "")
     return waiter not in ("logging", "asgiref.current_thread_executor") and _is_in_task(frame)

@@ -57,6 +57,8 @@ public:
     virtual void release_unsettled() noexcept = 0;      // releases an unsettled job
 
     [[nodiscard]] virtual std::stop_token stop_token() const = 0;
+    // Like stop_token(), but a shutdown triggers it only when the grace period ends.
+    [[nodiscard]] virtual std::stop_token abort_token() const { return stop_token(); }
     [[nodiscard]] virtual bool lost() const noexcept = 0;
     [[nodiscard]] virtual bool maybe_lost() const noexcept { return lost(); }
     [[nodiscard]] virtual bool cancelled() const noexcept { return false; }

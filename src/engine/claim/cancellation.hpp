@@ -24,33 +24,26 @@ private:
     bool nested_;
 };
 
-// Shared between a job and everything that can cancel it. The stop source is created lazily,
+// Shared between a job and everything that can cancel it. The stop sources are created lazily,
 // because few handlers ask for a token. Thread safe.
 class Cancellation {
 public:
-    // The token is triggered when the claim is or may be lost, and when the broker stops.
-    [[nodiscard]] std::stop_token stop_token() {
-        const std::lock_guard lock(mutex_);
-        if (!source_.stop_possible()) {
-            source_ = std::stop_source();
-            if (stop_requested_) source_.request_stop();
-        }
-        return source_.get_token();
-    }
-    void request_stop() {
-        std::unique_lock lock(mutex_);
-        stop_requested_ = true;
-        auto source = source_;
-        lock.unlock(); // stop callbacks may call back into this object
-        const CallbackScope callback;
-        source.request_stop();
-    }
-    [[nodiscard]] bool stop_requested() const noexcept { return stop_requested_; }
+    // The token is triggered when the claim is or may be lost, the job is interrupted, or the broker stops.
+    [[nodiscard]] std::stop_token stop_token() { return token_of(stop_); }
+    // Like stop_token(), but not triggered during the grace period of a shutdown.
+    [[nodiscard]] std::stop_token abort_token() { return token_of(abort_); }
 
-    // Whether the handler has asked for the stop token.
+    void announce_shutdown() { trigger(stop_); }
+    void request_stop() {
+        trigger(stop_);
+        trigger(abort_);
+    }
+    [[nodiscard]] bool stop_requested() const noexcept { return stop_.requested; }
+
+    // Whether the handler can have seen a request, because it has asked for a token.
     [[nodiscard]] bool observed() {
         const std::lock_guard lock(mutex_);
-        return source_.stop_possible();
+        return stop_.source.stop_possible() || abort_.source.stop_requested();
     }
 
     // Marks the job's lock or lease as lost and requests a stop.
@@ -70,9 +63,30 @@ public:
     std::atomic<bool> expired_in_outage{false};
 
 private:
-    std::mutex mutex_;
-    std::stop_source source_{std::nostopstate};
-    std::atomic<bool> stop_requested_{false};
+    struct Request {
+        std::stop_source source{std::nostopstate};
+        std::atomic<bool> requested{false};
+    };
+
+    [[nodiscard]] std::stop_token token_of(Request& request) {
+        const std::lock_guard lock(mutex_);
+        if (!request.source.stop_possible()) {
+            request.source = std::stop_source();
+            if (request.requested) request.source.request_stop();
+        }
+        return request.source.get_token();
+    }
+    void trigger(Request& request) {
+        std::unique_lock lock(mutex_);
+        request.requested = true;
+        auto source = request.source;
+        lock.unlock(); // stop callbacks may call back into this object
+        const CallbackScope callback;
+        source.request_stop();
+    }
+
+    std::mutex mutex_; // guards the sources
+    Request stop_, abort_;
 };
 
 } // namespace rowq::detail::claim

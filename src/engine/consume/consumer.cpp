@@ -507,7 +507,7 @@ void Consumer::stop_scheduling() {
 
 void Consumer::interrupt_handlers() {
     if (!shutdown_.request_stop()) return;
-    for (const auto& job : started_jobs()) as_job(job).signal().request_stop();
+    for (const auto& job : started_jobs()) as_job(job).signal().announce_shutdown();
 }
 
 void Consumer::release_unstarted() {

@@ -255,9 +255,10 @@ public:
         };
         subscription.destination_error(problems);
         if (!stops_claims_) return subscription;
-        return subscription.readiness_check([problems] {
+        const auto check = [problems] {
             if (const auto text = problems(); !text.empty()) throw Error(ErrorCode::connect, text);
-        });
+        };
+        return subscription.readiness_check(check, /*while_idle=*/false);
     }
 
 private:

@@ -51,6 +51,7 @@ enum class ErrorCause {
     missing_value,        ///< a NOT NULL column was given no value
     too_many_connections, ///< the server, database or user is at its connection limit
     replication,          ///< a publication would include a new table; see MigrateOptions
+    stalled_commits,      ///< earlier commits have not ended, so rowq has not started this write
 };
 
 /// The exception that rowq throws. Cheap to copy and safe to read from any thread.

@@ -52,8 +52,8 @@ struct Event {
         /// A push with unique keys had the PushOutcome named in `text` for `count` jobs. In the
         /// application's transaction, this is reported before the commit.
         unique_push,
-        /// The broker can connect or write again after an outage, or has moved to another host of its
-        /// connection URL. `text` says which.
+        /// The broker can connect or write again after an outage, has moved to another host of its
+        /// connection URL, or has passed a readiness check again. `text` says which.
         reconnected,
         /// `count` jobs were added to the queue that `subscription` names. In the application's
         /// transaction, this is reported before the commit.

@@ -51,6 +51,7 @@ struct SubscriptionOptions : JobOptions {
     std::map<std::string, int> weights;
     CustomSql custom;
     std::function<void()> readiness_check;
+    bool checks_readiness_while_idle = false;
     std::function<std::string()> destination_error;
     std::optional<std::chrono::milliseconds> keep_done;
     std::optional<std::chrono::milliseconds> keep_dead;
@@ -215,8 +216,11 @@ public:
     /// If `check` throws, the claim fails: no job uses an attempt, claims back off for up to 3 s, and
     /// the log, Broker::health(), Admin::explain() and Admin::doctor() show the exception's message.
     ///
-    /// @param check Called by the workers, possibly concurrently, before each claim and each poll.
-    Subscription& readiness_check(std::function<void()> check) {
+    /// @param check Called by the workers, possibly concurrently, before each claim.
+    /// @param while_idle Also calls it before each poll, so that a failure shows before a job is due. The
+    ///   subscription then sends polls of its own, instead of sharing one with the table's other queues.
+    Subscription& readiness_check(std::function<void()> check, bool while_idle = true) {
+        options_->checks_readiness_while_idle = check && while_idle;
         options_->readiness_check = std::move(check);
         return *this;
     }

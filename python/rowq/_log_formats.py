@@ -12,9 +12,16 @@ def configure_default_log(as_json: bool) -> None:
     if logger.hasHandlers():
         return
     printing, storing = logging.StreamHandler(), RunLogHandler(logging.INFO)
-    printing.setFormatter(_JsonLog() if as_json else _TextLog())
-    printing.addFilter(JobLogFilter())
-    storing.addFilter(lambda record: _handlers_of(record) <= {printing, storing})
+    formatter, add_job = _JsonLog() if as_json else _TextLog(), JobLogFilter()
+    printing.setFormatter(formatter)
+    printing.addFilter(add_job)
+
+    def is_only_printed_by_rowq(record: logging.LogRecord) -> bool:
+        is_unchanged = printing.formatter is formatter and printing.filters == [add_job]
+        is_printed = is_unchanged and record.levelno >= printing.level
+        return is_printed and _handlers_of(record) == {printing, storing}
+
+    storing.addFilter(is_only_printed_by_rowq)
     logging.root.setLevel(logging.INFO)
     logging.root.addHandler(printing)
     logging.root.addHandler(storing)

@@ -130,6 +130,20 @@ def test_the_run_log_handler_ignores_a_tasks_forked_child(app):
     assert (job.result(0), job.runs()[0].log) == (0, "")
 
 
+def test_a_worker_command_stores_nothing_once_the_app_has_changed_its_handler(app, start):
+    Path("mail.py").write_text("""
+import logging, rowq
+app = rowq.App()
+@app.task
+def send():
+    logging.root.handlers[0].setFormatter(logging.Formatter("masked"))
+    logging.getLogger("shop.mail").warning("hunter2")
+""")
+    job = app.external("mail.send").push()
+    assert start("rowq-worker", "mail", "--drain").wait(SOON) == 0
+    assert job.runs()[0].log == ""
+
+
 @pytest.mark.parametrize("logger", ["", "shop"])
 @pytest.mark.parametrize("when", ["configure()", "app.on_worker_start(configure)"])
 def test_a_worker_command_stores_nothing_that_the_app_handles(app, start, logger, when):

@@ -42,6 +42,7 @@ TEST_P(StalledCommits, cost_a_publisher_few_sessions) {
     const auto refusal = fail_to_push(publisher, 15);
     EXPECT_LE(sessions(), 7);
     ASSERT_TRUE(refusal);
+    EXPECT_EQ(refusal->cause(), ErrorCause::stalled_commits);
     EXPECT_TRUE(refusal->retryable());
     EXPECT_FALSE(refusal->outcome_unknown()) << refusal->what();
     stop_waiting_for_standby();
@@ -83,6 +84,8 @@ TEST_P(StalledWorkers, keep_few_sessions_and_finish_their_jobs_afterwards) {
     stop_waiting_for_standby();
     EXPECT_TRUE(eventually_empty("queue = 'q'")) << recorder->troubles();
     EXPECT_EQ(count("queue = 'failed'"), 0);
+    EXPECT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::reconnected, "new writes"); }));
 }
 
 class StalledCommitsOnPostgres : public StalledCommits {};
@@ -118,6 +121,24 @@ TEST_P(StalledCommitsOnPostgres, delay_no_heartbeat_and_no_election) {
         session().number("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"), 1)
         << "only the push waits";
     stop_waiting_for_standby();
+}
+
+TEST_P(StalledCommitsOnPostgres, of_a_renewal_do_not_cost_the_job_its_ack) {
+    add({.id = 1});
+    Gate gate;
+    Broker broker(database().url(), options().lease(4s));
+    broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); });
+    broker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    lose_standby();
+    ASSERT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::error, "renewing leases"); }));
+    gate.open();
+    ASSERT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::warning, "waiting for a lock"); }));
+    stop_waiting_for_standby();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U) << recorder->troubles();
 }
 
 class AbandonedStatements : public FaultTest {};

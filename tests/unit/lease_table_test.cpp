@@ -33,6 +33,22 @@ struct LeaseTableTest : testing::Test {
     }
 };
 
+// A renewal whose commit is stalled keeps the row locked, so later ones see only the earlier token.
+TEST_F(LeaseTableTest, KeepsTheTokenOfARenewalThatMayStillCommit) {
+    const auto number = add(1);
+    for (const auto expiry : {start + 60s, start + 80s}) {
+        static_cast<void>(leases.begin_round(start + 20s));
+        leases.failed(number, expiry);
+        leases.end_round(start);
+    }
+    static_cast<void>(leases.begin_round(start + 40s));
+    leases.renewed(number, start + 60s);
+    leases.end_round(start);
+    ASSERT_TRUE(leases.begin_settling(number));
+    leases.extended(number, start + 60s, true);
+    EXPECT_EQ(tokens(leases, number), (std::vector{start + 60s, start + 80s}));
+}
+
 TEST_F(LeaseTableTest, ReportsNoExpiryWhenTheClockStepsBack) {
     add(1);
     add(2, start + 2 * length);

@@ -66,6 +66,18 @@ TEST_F(RepeatedErrorsTest, ends_an_outage_without_a_reconnection_at_a_later_writ
         (Lines{"error: refused", "the database accepts writes again, after 20.0 s of errors"}));
 }
 
+TEST_F(RepeatedErrorsTest, logs_each_cause_of_an_outage_once) {
+    for (int round = 0; round < 2; ++round) {
+        report(Error(
+            ErrorCode::database, "timed out",
+            {.connection_lost = true, .cause = ErrorCause::timeout}));
+        report(Error(
+            ErrorCode::connect, "stalled",
+            {.retryable = true, .cause = ErrorCause::stalled_commits}));
+    }
+    EXPECT_EQ(log->lines.size(), 2U);
+}
+
 TEST_F(RepeatedErrorsTest, logs_no_end_of_a_single_error) {
     report(refused);
     now += 5s;

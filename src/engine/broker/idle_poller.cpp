@@ -54,11 +54,12 @@ runtime::Time refresh_statistics(
 
 void report_recovery(db::Database& database, Observer& observer) {
     if (database.pool() == nullptr) return;
-    const auto [outage, new_host] = database.pool()->take_recovery();
+    const auto [outage, new_host, writes_again] = database.pool()->take_recovery();
     const auto report = [&](const std::string& text) {
         observer.on({.kind = Event::Kind::reconnected, .text = text});
     };
     if (new_host) report(fmt::format("moved to host {} of {}", *new_host + 1, database.name()));
+    if (writes_again) report(fmt::format("starting new writes to {} again", database.name()));
     if (outage)
         report(fmt::format(
             "connected to {} again, after {:.1f} s of failed attempts", database.name(),

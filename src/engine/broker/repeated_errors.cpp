@@ -1,7 +1,5 @@
 #include "engine/broker/repeated_errors.hpp"
 
-#include "engine/control/shared_state.hpp"
-
 #include <fmt/format.h>
 
 #include <new>
@@ -14,9 +12,9 @@ namespace {
 // A connection that fails for good, as with a wrong password, is no part of an outage, because it needs
 // another remedy.
 std::string series_of(const Error& error) {
-    if (error.code() == ErrorCode::connect && !error.retryable())
-        return error.text() + error.sqlstate();
-    if (control::is_outage(error)) return {};
+    if (error.code() == ErrorCode::connect)
+        return error.retryable() ? "" : error.text() + error.sqlstate();
+    if (error.connection_lost() || error.cause() == ErrorCause::read_only) return {};
     return error.table() + error.text() + error.server_text();
 }
 
@@ -28,7 +26,7 @@ bool shows_committed_write(const Event& event) noexcept {
 
 bool RepeatedErrors::is_relevant(const Event& event) const noexcept {
     if (event.kind == Event::Kind::error) return event.error != nullptr && event.job_id == nullptr;
-    return in_outage_ && (event.kind == Event::Kind::reconnected || shows_committed_write(event));
+    return event.kind == Event::Kind::reconnected || (in_outage_ && shows_committed_write(event));
 }
 
 void RepeatedErrors::on(const Event& event) noexcept {
@@ -40,8 +38,8 @@ void RepeatedErrors::on(const Event& event, Time now) noexcept try {
     if (!is_relevant(event)) return next_->on(event);
     if (event.kind == Event::Kind::error) return next_->on(marked(event, now));
     if (event.kind == Event::Kind::reconnected) {
-        static_cast<void>(end_outage({}, now));
-    } else if (const auto outage = end_outage(recovered_after, now)) {
+        forget_all();
+    } else if (const auto outage = end_outage(now)) {
         const auto text = fmt::format(
             "the database accepts writes again, after {:.1f} s of errors",
             std::chrono::duration<double>(outage->last - outage->first).count());
@@ -57,9 +55,9 @@ Event RepeatedErrors::marked(Event error, Time now) {
     const std::lock_guard lock(mutex_);
     const auto is_over = [&](const Series& one) { return now - one.last >= forgotten_after; };
     std::erase_if(series_, [&](const auto& one) { return is_over(one.second); });
-    const auto [found, is_new] = series_.try_emplace(key, Series{now, now, now});
+    Series& series = series_.try_emplace(key, Series{now, now, now}).first->second;
     in_outage_ = series_.contains("");
-    Series& series = found->second;
+    const bool is_new = series.causes.insert(error.error->cause()).second;
     series.last = now;
     error.is_repeat = !is_new && now - series.reported < reminder_interval;
     if (error.is_repeat) {
@@ -71,11 +69,16 @@ Event RepeatedErrors::marked(Event error, Time now) {
     return error;
 }
 
-std::optional<RepeatedErrors::Series> RepeatedErrors::end_outage(Time::duration quiet, Time now) {
+void RepeatedErrors::forget_all() {
+    const std::lock_guard lock(mutex_);
+    series_.clear();
+    in_outage_ = false;
+}
+
+std::optional<RepeatedErrors::Series> RepeatedErrors::end_outage(Time now) {
     const std::lock_guard lock(mutex_);
     const auto found = series_.find("");
-    if (found == series_.end() || (quiet.count() > 0 && now - found->second.last < quiet))
-        return std::nullopt;
+    if (found == series_.end() || now - found->second.last < recovered_after) return std::nullopt;
     const Series outage = series_.extract(found).mapped();
     in_outage_ = false;
     return outage.last > outage.first ? std::optional(outage) : std::nullopt;

@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace rowq::detail::broker {
@@ -36,13 +37,15 @@ public:
 private:
     struct Series {
         Time first, last, reported;
-        std::size_t repeats = 0; // since it was reported
+        std::size_t repeats = 0;          // since it was reported
+        std::set<ErrorCause> causes = {}; // the first error with each is reported
     };
 
     [[nodiscard]] bool is_relevant(const Event& event) const noexcept;
     [[nodiscard]] Event marked(Event error, Time now);
     // Returns the outage if it has ended, and had errors that the log does not show.
-    [[nodiscard]] std::optional<Series> end_outage(Time::duration quiet, Time now);
+    [[nodiscard]] std::optional<Series> end_outage(Time now);
+    void forget_all();
 
     const std::shared_ptr<Observer> next_;
     std::atomic<bool> in_outage_ = false;  // lets the events of jobs avoid the mutex

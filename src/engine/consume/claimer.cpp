@@ -38,8 +38,20 @@ bool Claimer::prepare(Scheduler::Claim& claim, const JobIndex& in_flight, Time n
     return delivery_history_.update_exclusions(now, claim.exclusions);
 }
 
+void Claimer::check_readiness() {
+    try {
+        config_.options->readiness_check();
+    } catch (...) {
+        was_unready_ = true;
+        throw;
+    }
+    if (was_unready_.exchange(false))
+        reporter_.report(
+            {.kind = Event::Kind::reconnected, .text = "ready again, so claims go on"});
+}
+
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
-    if (const auto& check = config_.options->readiness_check) check();
+    if (config_.options->readiness_check) check_readiness();
     const Time sent = Time::clock::now();
     const admission::Admission::Request request{
         claim.limit,

@@ -8,6 +8,7 @@
 #include "engine/consume/delivery_history.hpp"
 #include "engine/consume/job_supervisor.hpp"
 
+#include <atomic>
 #include <stop_token>
 #include <variant>
 
@@ -36,6 +37,7 @@ public:
     [[nodiscard]] Reply send(Scheduler::Claim& claim, claim::FinishedJob* settlement);
 
 private:
+    void check_readiness();
     [[nodiscard]] std::shared_ptr<Job> make_job(std::unique_ptr<claim::ClaimedJob> held) const;
     [[nodiscard]] Scheduler::ClaimResult make_jobs(admission::Admission::Result& claimed);
 
@@ -49,6 +51,7 @@ private:
     const std::shared_ptr<Completer>& completer_handle_;
     std::stop_token shutdown_;
     admission::BatchWait batch_wait_;
+    std::atomic<bool> was_unready_ = false;
 };
 
 } // namespace rowq::detail::consume

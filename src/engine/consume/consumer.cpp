@@ -399,7 +399,7 @@ Consumer::Status Consumer::status() const {
     for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
         status.problems.push_back({"claim_rejected", error, {}, id});
     const std::lock_guard lock(mutex_);
-    if (queue_.table.has_crash_marker() && scheduler_.skips_suspects())
+    if (scheduler_.skips_suspects())
         status.problems.push_back(
             {"suspect_running", "runs a suspect, and starts no other until that has ended"});
     status.started = scheduler_.jobs().started();
@@ -447,7 +447,7 @@ std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
 
 bool Consumer::polls_itself() const noexcept {
     const auto& options = *config_.options;
-    return options.drain || claimer_.waits_for_batches() || options.readiness_check ||
+    return options.drain || claimer_.waits_for_batches() || options.checks_readiness_while_idle ||
            options.poll_interval < min_shared_poll_interval;
 }
 

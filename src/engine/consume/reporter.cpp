@@ -24,7 +24,7 @@ void Reporter::report(Event event, const Job* job) const {
     if (event.kind == Event::Kind::started && job != nullptr && job->is_suspect())
         warn(
             fmt::format(
-                "job {} has lost its last worker and has few attempts left, so this process starts "
+                "job {} came back from an expired lease with few attempts left, so this process starts "
                 "no other such job beside it",
                 rowq::to_string(job->id())),
             job);

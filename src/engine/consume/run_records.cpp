@@ -151,16 +151,16 @@ bool has_unrecorded_crash(
 }
 
 void record_crashes(const claim::Queue& queue, const JobList& claimed) {
-    std::vector<const Job*> suspects;
+    std::vector<const Job*> maybe_crashed;
     for (const auto& one : claimed) {
         const Job& job = as_job(one);
         if (job.record && job.record->recorder->is_writable() && may_follow_crash(queue, job))
-            suspects.push_back(&job);
+            maybe_crashed.push_back(&job);
     }
-    if (suspects.empty()) return;
+    if (maybe_crashed.empty()) return;
     history::Records crashes;
     try {
-        crashes = find_crashes(queue, suspects);
+        crashes = find_crashes(queue, maybe_crashed);
         queue.database.write(history::Writes(crashes).calls(), claim::claim_limits);
     } catch (const Error&) {
         for (const auto& crash : crashes) crash->was_sent = false;

@@ -42,7 +42,8 @@ public:
     [[nodiscard]] bool lease_expired() const noexcept { return row_.lease_expired; }
     // Whether a crash would make the job dead.
     [[nodiscard]] bool is_last_attempt() const noexcept { return spare_attempts_ == 0; }
-    // See SuspectSlot. A job beyond its limit is none, because it dies without running.
+    // See SuspectSlot. A job beyond its limit is none: it dies without running, unless a step has renewed
+    // its attempts.
     [[nodiscard]] bool is_suspect() const noexcept {
         return lease_expired() && spare_attempts_ >= 0 && spare_attempts_ < suspect_attempts;
     }

@@ -20,7 +20,8 @@ constexpr std::chrono::seconds max_release_wait{1};
 // Nothing is prefetched for this long after a claim has found a last attempt, because more may follow.
 constexpr std::chrono::seconds prefetch_pause{1};
 
-// Nothing announces that another scheduler has left the SuspectSlot, so claims look again this often.
+// Nothing announces that another scheduler has left the SuspectSlot, so one that has left suspects
+// looks again this often.
 constexpr std::chrono::seconds suspect_poll_interval{1};
 
 // How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
@@ -272,7 +273,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         pacer_.claim_was_short(now, claim.epoch, jitter());
     rescan_pending_ = result.rescan_at.has_value();
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
-    if (claim.skips_suspects) pacer_.poll_by(now + suspect_poll_interval);
+    if (has_left_suspects_) pacer_.poll_by(now + suspect_poll_interval);
 }
 
 // A prefetched last attempt has to be released, so prefetching pauses while claims find such jobs.

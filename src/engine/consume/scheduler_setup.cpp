@@ -42,7 +42,9 @@ SchedulerConfig scheduler_config(
         .restrictions = restrictions,
         .poll_interval = options.poll_interval,
         .has_spare_attempts = !queue.table.claims_count_attempts() || limits.all() != std::set{1},
-        .suspect_slot = &db::process_local<SuspectSlot>(),
+        .suspect_slot = queue.table.has_crash_marker() && limits.any()
+                            ? &db::process_local<SuspectSlot>()
+                            : nullptr,
         .seed = std::random_device{}()};
 }
 

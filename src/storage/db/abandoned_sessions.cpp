@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::milliseconds session_check_interval{500};
 // A session counts as stalled if it still runs this long after it was cancelled.
 constexpr std::chrono::seconds cancellation_time{1};
-// One stalled session may be a long rollback, which says nothing about other writes.
+// One session may be slow for a reason of its own, such as a huge commit.
 constexpr std::size_t tolerated_stalled_sessions = 1;
 
 } // namespace

@@ -3,7 +3,7 @@
 // one more session behind, until the application itself cannot connect.
 //
 // So rowq asks the server about these sessions, on a new connection, and cancels their statements. While several
-// outlive that, the process starts no new write. A new connection leads to the current primary, so a failover
+// outlive that, the broker starts no new write. A new connection leads to the current primary, so a failover
 // ends the refusal as soon as rowq can connect.
 //
 // A commit that waits for a synchronous standby is not cancelled. That would not undo it, but show it to other

@@ -124,10 +124,12 @@ void Pool::report_move(std::size_t host) noexcept {
     report_read_only();
     const std::lock_guard lock(mutex_);
     recovery_.new_host = host;
+    write_refusal_.reset();
 }
 
 void Pool::refuse_writes(std::optional<Error> reason) {
     const std::lock_guard lock(mutex_);
+    recovery_.writes_again = (recovery_.writes_again || write_refusal_) && !reason;
     write_refusal_ = std::move(reason);
 }
 

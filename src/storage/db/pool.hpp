@@ -99,7 +99,7 @@ public:
     // Like report_read_only(), when new connections go to the URL's host with this index from now on.
     void report_move(std::size_t host) noexcept;
 
-    // Makes check_writes() and acquire_spare() throw this error, until a call without one.
+    // Makes check_writes() and acquire_spare() throw this error, until a call without one, or report_move().
     void refuse_writes(std::optional<Error> reason);
     void check_writes() const;
 
@@ -108,6 +108,7 @@ public:
         // The time from the first of some failed connection attempts to the next successful one.
         std::optional<Time::duration> outage;
         std::optional<std::size_t> new_host;
+        bool writes_again = false; // after refuse_writes()
     };
     [[nodiscard]] Recovery take_recovery();
 

@@ -34,8 +34,7 @@ private:
 ServerDatabase::ServerDatabase(const Options& options)
     : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout),
       abandoned_(
-          {.cancel =
-               [this](const auto& sessions) { return cancel(*connect().connection, sessions); },
+          {.cancel = [this](const auto& sessions) { return check_on(sessions); },
            .refuse_writes = [this](std::size_t stalled) { refuse_writes(stalled); }}) {}
 
 void ServerDatabase::close() noexcept {
@@ -45,7 +44,18 @@ void ServerDatabase::close() noexcept {
 
 void ServerDatabase::shut_down() noexcept {
     close();
+    set_shutdown_deadline(std::chrono::steady_clock::now());
     abandoned_.stop();
+}
+
+// A full server must not keep writes refused after the stall has ended.
+AbandonedSessions::Names ServerDatabase::check_on(const AbandonedSessions::Names& sessions) try {
+    return cancel(*connect().connection, sessions);
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::too_many_connections) throw;
+    const auto pooled = pool_.try_acquire_idle();
+    if (!pooled) throw;
+    return cancel(*pooled, sessions);
 }
 
 ConnectedSession ServerDatabase::open() {
@@ -63,7 +73,7 @@ void ServerDatabase::refuse_writes(std::size_t stalled_sessions) {
             "{} sessions of {} are stalled, so rowq starts no new write until they end: look for a "
             "missing synchronous standby or a stalled disk",
             stalled_sessions, name()),
-        {.retryable = true}));
+        {.retryable = true, .cause = ErrorCause::stalled_commits}));
 }
 
 std::unique_ptr<Connection> ServerDatabase::connect_for_pool() {

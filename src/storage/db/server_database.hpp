@@ -46,6 +46,7 @@ private:
 
     [[nodiscard]] ConnectedSession open();
     Results run(const Work& work, RunOptions limits);
+    [[nodiscard]] AbandonedSessions::Names check_on(const AbandonedSessions::Names& sessions);
     void refuse_writes(std::size_t stalled_sessions);
     std::unique_ptr<Connection> connect_for_pool();
 

@@ -390,12 +390,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id AND NOT (COALESCE(`attempt`, 1) + 0
+    BETWEEN 25 AND 25);
 
 -- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -434,12 +435,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id AND NOT (COALESCE(`attempt`, 1) + 0
+    BETWEEN 25 AND 25);
 
 -- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
+    JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),

@@ -569,26 +569,28 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired, created_at
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 skips suspects, ?6 limit -> id, version, lease expired, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL
-    AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`locked_until` IS NULL OR
-    IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS
+    NOT NULL AND ?5 = 1 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25))) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`locked_until`
+    IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
+    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 skips suspects, ?9 limit -> id, version, lease expired, created_at
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
     > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS rowq_due
+    IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) AND NOT (`locked_until`
+    IS NOT NULL AND ?8 = 1 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25))) AS rowq_due
     STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND (`locked_until`
     IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
-    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -665,10 +667,12 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, version, lease expired
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 skips suspects, ?6 limit -> id, version, lease expired
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+    ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND ?5 = 1 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25)) ORDER BY `priority`, `retry_after`, `id` LIMIT
+    ?6;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL

@@ -325,14 +325,14 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
-    "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock,
-    CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6,
-    c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
-    ON true LEFT JOIN rowq_taken ON true;
+    rowq_id AND NOT (COALESCE("attempt", 1) + 0 BETWEEN 25 AND 25) RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority"
+    AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
+    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
+    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS
+    rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS
+    bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off',
+    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, retry_after, id, attempt, json column, headers, awaited, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
@@ -346,14 +346,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($8 AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1,
-    c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one
-    LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    2 END FROM rowq_tried WHERE "id" = rowq_id AND NOT (COALESCE("attempt", 1) + 0 BETWEEN 25 AND
+    25) RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority"
+    + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8
+    AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, retry_after, id, attempt, json column, headers, awaited, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE

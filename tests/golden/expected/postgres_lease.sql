@@ -712,7 +712,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -720,32 +720,36 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
     CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
+    "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
     SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
     rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
     <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
-    COALESCE("id" <> ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
-    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
-    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND $5 = 1 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true
+    WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO
+    KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, version, lease expired
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit -> id, version, lease expired
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
+    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS
+    NOT NULL AND $8 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN
     "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' ||
     CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit, $7 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -754,41 +758,44 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
     rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
     CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
+    "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
     SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS
     rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
     rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND CASE
-    WHEN "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease '
-    || CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
-    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO
-    KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" =
-    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
-    ELSE 2 END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
-    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
-    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
+    CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $7 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7,
+    "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit, $10 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
     END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN "locked_until" IS NULL
-    THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS NOT NULL
+    AND $8 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS
+    NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
     CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO
     KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
     2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
     rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
     "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS
     c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
@@ -881,7 +888,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, version, lease expired
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit -> id, version, lease expired
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -889,20 +896,22 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
     CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
+    "retry_after", "id" LIMIT $6) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
     "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
     rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
+    "retry_after", "id" LIMIT $6) AS rowq_rest LIMIT $6;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;

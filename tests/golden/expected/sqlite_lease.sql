@@ -425,25 +425,29 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 skips suspects, ?7 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
     "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+    value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND ?6 = 1 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
+    ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 skips suspects, ?8 limit, ?9 now -> id, attempt, json column, headers, awaited, payload, version, lease expired, created_at
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) AND NOT ("locked_until" IS NOT
+    NULL AND ?7 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
     "retry_after", "headers", "priority" + 0, "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2
-    AND "queue" = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "queue" = ?4 AND "retry_after" <= ?9 AND "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND ?7 = 1 AND (COALESCE("attempt",
+    1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- claim: ?1 cursor priority, ?2 queue -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND

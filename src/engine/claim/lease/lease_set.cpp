@@ -511,8 +511,7 @@ void LeaseSet::apply_results(
                 report.lost.emplace_back(std::move(*holder)).signal->lost = true;
         } else if (found->second == token) {
             lease_table_.blocked(number);
-        } else {
-            lease_table_.renewed(number, found->second);
+        } else if (lease_table_.renewed(number, found->second)) {
             ++report.renewed;
         }
     }

@@ -81,15 +81,22 @@ LeaseTable::Lease* LeaseTable::renewing(Number number) {
                                                                             : nullptr;
 }
 
-void LeaseTable::renewed(Number number, Timestamp token) {
+// A renewal skips a locked row, and reports the token that is visible there. The lock may be that of a later
+// renewal whose commit is stalled, so the row may yet get a later token.
+void LeaseTable::confirm(Lease& lease, Timestamp token) {
+    lease.token = token;
+    std::erase_if(lease.unconfirmed, [&](Timestamp other) { return other <= token; });
+}
+
+bool LeaseTable::renewed(Number number, Timestamp token) {
     auto* lease = renewing(number);
-    if (lease == nullptr) return;
+    if (lease == nullptr) return false;
     unindex(*lease);
     blocked_.erase(number);
-    lease->token = token;
-    lease->unconfirmed.clear();
+    confirm(*lease, token);
     lease->state = State::held;
     index_by_expiry(number, *lease);
+    return true;
 }
 
 std::optional<LeaseTable::Holder> LeaseTable::lost(Number number) {
@@ -214,8 +221,7 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
         if (token != lease.token) blocked_.erase(number);
         unindex_settling(lease);
         ++settling_expiries_[{lease.shard, token}];
-        lease.token = token;
-        lease.unconfirmed.clear();
+        confirm(lease, token);
     } else if (std::ranges::find(lease.unconfirmed, token) == lease.unconfirmed.end()) {
         lease.unconfirmed.push_back(token);
     }

@@ -69,7 +69,8 @@ public:
     [[nodiscard]] std::vector<Renewal> begin_round(Timestamp now);
 
     // To finish a round, call renewed(), lost() or failed() for each lease, then end_round().
-    void renewed(Number number, Timestamp token); // renewing -> held with its new token
+    // renewing -> held with its new token. Returns false if the lease was not renewing.
+    bool renewed(Number number, Timestamp token);
     // renewing -> lost: the row is gone or has another token. Empty if the lease was already lost.
     [[nodiscard]] std::optional<Holder> lost(Number number);
     // renewing -> held with the old token. If the renewal's outcome is unknown, `unconfirmed` is
@@ -133,6 +134,7 @@ private:
         bool overdue = false; // its token has expired, and ended() has not reported it yet
     };
 
+    static void confirm(Lease& lease, Timestamp token);
     void index_by_expiry(Number number, Lease& lease);
     void unindex(const Lease& lease);
     void unindex_settling(const Lease& lease);

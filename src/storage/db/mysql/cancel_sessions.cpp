@@ -35,6 +35,7 @@ std::string name_mysql_session(
     throw Error(ErrorCode::connect, error.text(), {.retryable = true, .cause = error.cause()});
 }
 
+// Only commits count as still running. A killed session may roll back for minutes on a healthy server.
 // KILL QUERY would not do: after some statements, such as SLEEP(), the rest of their message would run.
 AbandonedSessions::Names cancel_mysql_sessions(
     Connection& connection, const AbandonedSessions::Names& sessions,
@@ -42,16 +43,17 @@ AbandonedSessions::Names cancel_mysql_sessions(
     const auto active = run_within(
         timeout, connection,
         fmt::format(
-            "SELECT CONCAT(id, {}), id, state LIKE '%semi-sync%' FROM information_schema.processlist "
-            "WHERE command <> 'Sleep'",
+            "SELECT CONCAT(id, {}), id, LOWER(state) REGEXP 'commit|semi-sync|binlog' "
+            "FROM information_schema.processlist WHERE command <> 'Sleep'",
             mysql_server_name));
     AbandonedSessions::Names running;
     for (std::size_t row = 0; row < active.rows(); ++row) {
         const auto name = as_text(active.at(row, 0)).value_or("");
         if (!sessions.contains(name)) continue;
-        running.insert(name);
-        const bool waits_for_replica = as_bool(active.at(row, 2)) == true;
-        if (waits_for_replica) continue;
+        if (const bool is_committing = as_bool(active.at(row, 2)) == true; is_committing) {
+            running.insert(name);
+            continue;
+        }
         const auto kill =
             fmt::format("KILL CONNECTION {}", as_integer(active.at(row, 1)).value_or(0));
         try {

@@ -20,7 +20,8 @@ Sql describe_pg_holders(const Sql& holders) {
            " CAST(extract(epoch FROM now() - COALESCE(a.xact_start, p.prepared)) AS bigint),"
            " CAST(COALESCE(a.usename, p.owner) AS text), NULLIF(a.application_name, ''), a.state,"
            " a.query, COALESCE('ROLLBACK PREPARED ' || quote_literal(p.gid),"
-           " 'SELECT pg_terminate_backend(' || h.pid || ')'), CAST(h.certain AS integer),"
+           " CASE WHEN a.wait_event IS DISTINCT FROM 'SyncRep'" // that would show an unreplicated commit
+           " THEN 'SELECT pg_terminate_backend(' || h.pid || ')' END), CAST(h.certain AS integer),"
            " CASE WHEN h.locktype = 'relation' THEN h.mode END,"
            " CASE WHEN NOT h.granted THEN array_to_string(pg_blocking_pids(h.pid), ', ') END"
            " FROM (" +

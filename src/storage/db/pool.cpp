@@ -185,8 +185,7 @@ std::unique_ptr<Connection> Pool::open_connection() {
         adopt(*connection, now);
         if (failing_over) connection->keep_until_ += read_only_reconnect_interval;
         const std::lock_guard lock(mutex_);
-        if (failures_ > 0) recovery_.outage = Time::clock::now() - failing_since_;
-        failures_ = 0;
+        if (std::exchange(failures_, 0) > 0) recovery_.outage = Time::clock::now() - failing_since_;
         if (on_connecting_) on_connecting_();
         return connection;
     } catch (const Error& error) {
@@ -294,6 +293,9 @@ Pool::Loan::Loan(Pool& pool, std::unique_ptr<Connection> connection, platform::P
     : pool_(pool) {
     pool.adopt(*connection, Time::clock::now());
     const std::lock_guard lock(pool.mutex_);
+    // An idle broker may need no other connection, so this one also ends an outage.
+    if (std::exchange(pool.failures_, 0) > 0)
+        pool.recovery_.outage = Time::clock::now() - pool.failing_since_;
     pool.lender_ = &used;
     pool.lent_ = std::move(connection);
     pool.awaits_lender_ = false;

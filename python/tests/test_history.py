@@ -136,7 +136,7 @@ import logging, rowq
 app = rowq.App()
 @app.task
 def send():
-    logging.root.handlers[0].setFormatter(logging.Formatter("masked"))
+    logging.root.handlers[0].setFormatter(logging.Formatter("%(name)s: masked"))
     logging.getLogger("shop.mail").warning("hunter2")
 """)
     job = app.external("mail.send").push()

@@ -233,7 +233,7 @@ TEST_P(Adopt, laravel_with_jobs) {
     EXPECT_EQ(ids(), "235");
 }
 
-class AdoptOnPostgres : public Adopt {};
+using AdoptOnPostgres = Adopt;
 ROWQ_CASES(AdoptOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

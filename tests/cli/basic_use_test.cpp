@@ -7,7 +7,7 @@
 
 namespace rowq::test { namespace {
 
-ROWQ_EVERY_CASE(CliTest);
+ROWQ_CASES(CliTest, cross_section());
 
 TEST_P(CliTest, work_runs_pushed_jobs) {
     const auto push = run("printf 'one\\ntwo\\n\\n' | rowq push --lines && rowq push 'thr ee'");
@@ -27,7 +27,7 @@ TEST_P(CliTest, work_runs_pushed_jobs) {
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
-class CliExtensions : public CliTest {};
+using CliExtensions = CliTest;
 
 ROWQ_CASES(CliExtensions, cases_of(ClaimStrategy::lease));
 
@@ -108,7 +108,7 @@ TEST_P(CliTest, config_file_defines_routes_and_subscriptions) {
     EXPECT_EQ(lines("images"), (std::vector<std::string>{"moon"}));
 }
 
-class CliStrictOrder : public CliTest {};
+using CliStrictOrder = CliTest;
 ROWQ_CASES(CliStrictOrder, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -336,7 +336,7 @@ TEST_P(CliTest, large_payloads_reach_commands_whether_they_read_them_or_not) {
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
-class OtherProcesses : public CliTest {};
+using OtherProcesses = CliTest;
 ROWQ_CASES(OtherProcesses, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
@@ -351,7 +351,7 @@ TEST_P(OtherProcesses, are_notified_of_a_push_without_polling) {
     }
 }
 
-class FirstProcess : public CliTest {};
+using FirstProcess = CliTest;
 ROWQ_CASES(FirstProcess, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

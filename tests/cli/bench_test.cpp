@@ -47,9 +47,9 @@ protected:
         EXPECT_NE(output.find(text), std::string::npos) << output;
     }
 };
-class BenchOnServers : public BenchCommand {};
-class BenchOnPostgres : public BenchCommand {};
-class BenchOnSqlite : public BenchCommand {};
+using BenchOnServers = BenchCommand;
+using BenchOnPostgres = BenchCommand;
+using BenchOnSqlite = BenchCommand;
 
 ROWQ_CASES(BenchCommand, cases_of(ClaimStrategy::lease));
 ROWQ_CASES(BenchOnServers, cases_where([](const Case& c) {

@@ -6,9 +6,9 @@
 
 namespace rowq::test { namespace {
 
-class CancelCommand : public CliTest {};
+using CancelCommand = CliTest;
 
-ROWQ_EVERY_CASE(CancelCommand);
+ROWQ_CASES(CancelCommand, each_strategy());
 
 // The command reports success when it is terminated, which must not count as an ack.
 TEST_P(CancelCommand, terminates_the_command_of_another_process) {
@@ -52,7 +52,7 @@ TEST_P(CancelCommand, holds_if_the_worker_is_killed_before_it_sees_the_request) 
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs WHERE failed_at IS NOT NULL"), 1);
 }
 
-class PauseDuringMigration : public CliTest {};
+using PauseDuringMigration = CliTest;
 
 ROWQ_CASES(PauseDuringMigration, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -147,7 +147,7 @@ TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"1", "2"}));
 }
 
-class ControlTablesOnPostgres : public ControlTables {};
+using ControlTablesOnPostgres = ControlTables;
 ROWQ_CASES(ControlTablesOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
@@ -170,7 +170,7 @@ TEST_P(ControlTablesOnPostgres, work_through_pgbouncer) {
     check(drain + db);
 }
 
-class ControlTablePrivileges : public ControlTables {};
+using ControlTablePrivileges = ControlTables;
 ROWQ_CASES(ControlTablePrivileges, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -199,10 +199,8 @@ TEST_P(ControlTablePrivileges, are_optional) {
     session().run((postgres ? "DROP OWNED BY " + user + "; " : "") + "DROP USER " + user);
 }
 
-class InitFifo : public ControlTables {};
-ROWQ_CASES(InitFifo, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+using InitFifo = ControlTables;
+ROWQ_CASES(InitFifo, without_advisory(cross_section()));
 
 TEST_P(InitFifo, indexes_an_existing_table) {
     const auto settings = " --order queue --claim " + strategy_option();

@@ -134,7 +134,7 @@ payload = "payload"
             run(tasks + command).err.find("\"made\" for the role created_at"), std::string::npos);
 }
 
-class RecordedStderr : public DeadJobs {};
+using RecordedStderr = DeadJobs;
 ROWQ_CASES(RecordedStderr, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

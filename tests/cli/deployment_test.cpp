@@ -240,8 +240,8 @@ TEST_P(WorkDeployment, workers_follow_the_order_of_init) {
     ends("rowq work --drain --all-queues --exec cat", 2, "--order queue");
 }
 
-class WorkOneJob : public WorkDeployment {};
-ROWQ_CASES(WorkOneJob, cases_where([](const Case&) { return true; }));
+using WorkOneJob = WorkDeployment;
+ROWQ_CASES(WorkOneJob, each_strategy());
 
 TEST_P(WorkOneJob, runs_only_that_job) {
     ends("seq 3 | rowq push --lines --queue q --delay 1d && rowq push other");

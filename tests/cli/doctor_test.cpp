@@ -23,7 +23,7 @@ protected:
         return objects_in(ended.out).at(0).at("findings").at(0).at("code");
     }
 };
-class DoctorCommandOnSqlite : public DoctorCommand {};
+using DoctorCommandOnSqlite = DoctorCommand;
 
 ROWQ_CASES(DoctorCommand, cases_of(ClaimStrategy::lease));
 ROWQ_CASES(DoctorCommandOnSqlite, cases_where([](const Case& c) {

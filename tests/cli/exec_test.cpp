@@ -39,9 +39,9 @@ protected:
     }
 };
 
-class KilledWorkers : public Commands {};
+using KilledWorkers = Commands;
 
-ROWQ_EVERY_CASE(Commands);
+ROWQ_CASES(Commands, each_strategy());
 // With row locks, a dead worker's jobs can be claimed again immediately.
 ROWQ_CASES(KilledWorkers, cases_of(ClaimStrategy::row_lock));
 
@@ -98,7 +98,10 @@ TEST_P(Commands, get_their_payload_without_memfd) {
     EXPECT_EQ(run("ls tmp").out, "");
 }
 
-TEST_P(Commands, receive_binary_payloads_unchanged) {
+using CommandsOnEachDatabase = Commands;
+ROWQ_CASES(CommandsOnEachDatabase, cases_of(ClaimStrategy::lease));
+
+TEST_P(CommandsOnEachDatabase, receive_binary_payloads_unchanged) {
     if (GetParam().server == Server::postgres)
         session().run("ALTER TABLE rowq_jobs ALTER COLUMN payload TYPE bytea USING NULL");
     else if (GetParam().server != Server::sqlite)

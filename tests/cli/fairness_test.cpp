@@ -24,7 +24,7 @@ TEST_P(FairWork, takes_turns_on_the_table_of_init) {
     EXPECT_EQ(worked.err.find("index"), std::string::npos) << worked.err;
 }
 
-class FairWorkOptions : public FairWork {};
+using FairWorkOptions = FairWork;
 
 ROWQ_CASES(FairWorkOptions, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -37,7 +37,7 @@ protected:
 };
 ROWQ_CASES(HistoryCli, cases_of(ClaimStrategy::lease));
 
-class CommandLogs : public HistoryCli {};
+using CommandLogs = HistoryCli;
 ROWQ_CASES(CommandLogs, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

@@ -114,8 +114,8 @@ TEST_P(JobActions, push_takes_a_time_with_an_offset) {
     expect("rowq push x --due-at 2099-01-31T09:00:00", 2, "", "UTC offset");
 }
 
-class JobActionsEverywhere : public JobActions {};
-ROWQ_EVERY_CASE(JobActionsEverywhere);
+using JobActionsEverywhere = JobActions;
+ROWQ_CASES(JobActionsEverywhere, cross_section());
 
 TEST_P(JobActionsEverywhere, a_moved_unique_job_waits_for_its_key) {
     expect(

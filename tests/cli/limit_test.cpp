@@ -6,7 +6,7 @@
 
 namespace rowq::test { namespace {
 
-class LimitCommand : public CliTest {};
+using LimitCommand = CliTest;
 ROWQ_CASES(LimitCommand, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

@@ -180,7 +180,7 @@ TEST_P(Monitoring, a_batch_gets_a_trace_only_if_all_jobs_share_it) {
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{parent, "none"}));
 }
 
-class MonitoringOutages : public Monitoring {};
+using MonitoringOutages = Monitoring;
 
 ROWQ_CASES(MonitoringOutages, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

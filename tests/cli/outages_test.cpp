@@ -7,7 +7,7 @@
 
 namespace rowq::test { namespace {
 
-class CliOutages : public CliTest {};
+using CliOutages = CliTest;
 
 ROWQ_CASES(CliOutages, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

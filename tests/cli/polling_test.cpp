@@ -9,7 +9,7 @@
 
 namespace rowq::test { namespace {
 
-class WithoutInotify : public CliTest {};
+using WithoutInotify = CliTest;
 
 ROWQ_CASES(WithoutInotify, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -193,9 +193,9 @@ private:
     cli::http::Server server_{
         {}, [this](const cli::http::Request& request) { return respond(request); }};
 };
-class PostingOnce : public Posting {};
+using PostingOnce = Posting;
 
-ROWQ_EVERY_CASE(Posting);
+ROWQ_CASES(Posting, each_strategy());
 ROWQ_CASES(PostingOnce, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

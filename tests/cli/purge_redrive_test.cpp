@@ -19,7 +19,7 @@ protected:
         return session().number("SELECT count(*) FROM rowq_jobs WHERE queue = 'failed'");
     }
 };
-ROWQ_EVERY_CASE(Redrive);
+ROWQ_CASES(Redrive, cross_section());
 
 TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     add_dead(3);
@@ -62,7 +62,7 @@ TEST_P(Redrive, respects_id_and_limit) {
 }
 
 // Covers only the claim strategies where the row itself shows that its job is running.
-class RedriveBesideWorkers : public Redrive {};
+using RedriveBesideWorkers = Redrive;
 ROWQ_CASES(RedriveBesideWorkers, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease ||
                       (c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite);
@@ -152,7 +152,7 @@ TEST_P(Bulk, redrive_moves_nothing_where_an_id_is_taken) {
     EXPECT_EQ(session().number("SELECT count(*) FROM dead_letters"), 2);
 }
 
-class BulkOnPostgres : public Bulk {};
+using BulkOnPostgres = Bulk;
 ROWQ_CASES(BulkOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

@@ -5,7 +5,7 @@
 
 namespace rowq::test { namespace {
 
-class PushLines : public CliTest {};
+using PushLines = CliTest;
 
 ROWQ_CASES(PushLines, cases_of(ClaimStrategy::lease));
 

@@ -21,9 +21,7 @@ protected:
     }
 };
 
-ROWQ_CASES(Restart, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(Restart, without_advisory(each_strategy()));
 
 TEST_P(Restart, after_the_grace_period_keeps_fifo_order) {
     const auto worker = start_long_job("100ms");

@@ -36,7 +36,7 @@ protected:
 
     const std::string deep = std::string(300'000, '[') + std::string(300'000, ']');
 };
-class HostileOnSqlite : public Hostile {};
+using HostileOnSqlite = Hostile;
 
 ROWQ_CASES(Hostile, cases_of(ClaimStrategy::lease));
 ROWQ_CASES(HostileOnSqlite, cases_where([](const Case& c) {
@@ -156,7 +156,7 @@ TEST_P(HostileOnSqlite, the_commands_of_doctor_and_retry_name_the_table) {
     EXPECT_TRUE(has(run("rowq retry --table other 1").err, "rowq explain --table other 1"));
 }
 
-class ChildSecrets : public Hostile {};
+using ChildSecrets = Hostile;
 ROWQ_CASES(ChildSecrets, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

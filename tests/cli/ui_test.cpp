@@ -95,7 +95,7 @@ private:
 ROWQ_CASES(Ui, cases_of(ClaimStrategy::lease));
 
 // For what does not depend on the database.
-class UiAccess : public Ui {};
+using UiAccess = Ui;
 ROWQ_CASES(UiAccess, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

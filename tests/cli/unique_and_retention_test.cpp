@@ -6,7 +6,7 @@
 
 namespace rowq::test { namespace {
 
-class UniqueCommand : public CliTest {};
+using UniqueCommand = CliTest;
 
 ROWQ_CASES(UniqueCommand, cases_of(ClaimStrategy::lease));
 
@@ -35,7 +35,7 @@ TEST_P(UniqueCommand, works_on_an_adopted_table) {
     EXPECT_EQ(ended.out, "1 inserted\na") << ended.err;
 }
 
-class RetentionOptions : public CliTest {};
+using RetentionOptions = CliTest;
 
 ROWQ_CASES(RetentionOptions, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -33,7 +33,7 @@ protected:
     const std::string await_result = "rowq result --timeout 60s ";
 };
 
-ROWQ_EVERY_CASE(ScriptWorkflows);
+ROWQ_CASES(ScriptWorkflows, cross_section());
 
 TEST_P(ScriptWorkflows, return_their_output_and_their_fate) {
     expect_exit(75, R"(rowq push --wait --timeout 1ms 'printf "a\0\377"')", "job 1 is pending");

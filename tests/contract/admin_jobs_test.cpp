@@ -451,7 +451,7 @@ TEST_P(AdminJobs, large_counts_tell_kinds_and_retries_apart) {
     EXPECT_EQ(listed(jobs, {.state = JobState::due, .kind = "a"}), "4 8");
 }
 
-class AdminOfLockedTable : public AdminJobs {};
+using AdminOfLockedTable = AdminJobs;
 ROWQ_CASES(AdminOfLockedTable, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -465,7 +465,7 @@ TEST_P(AdminOfLockedTable, says_so_instead_of_waiting) {
     EXPECT_NE(error.text().find("has locked the table"), std::string::npos) << error.what();
 }
 
-class AdminBesideWorkers : public AdminJobs {};
+using AdminBesideWorkers = AdminJobs;
 ROWQ_EVERY_CASE(AdminBesideWorkers);
 
 TEST_P(AdminBesideWorkers, a_move_skips_a_running_job_that_no_heartbeat_shows) {

@@ -67,12 +67,10 @@ private:
     std::mutex mutex_;
     std::string started_;
 };
-ROWQ_EVERY_CASE(Admitted);
+ROWQ_CASES(Admitted, cross_section());
 
-class AdmittedInOrder : public Admitted {};
-ROWQ_CASES(AdmittedInOrder, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+using AdmittedInOrder = Admitted;
+ROWQ_CASES(AdmittedInOrder, without_advisory(cross_section()));
 
 TEST_P(AdmittedInOrder, the_rate_of_one_group_does_not_stop_the_others) {
     add_keys("aaaa", "slow");

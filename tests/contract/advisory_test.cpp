@@ -11,7 +11,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Advisory : public QueueTest {};
+using Advisory = QueueTest;
 
 ROWQ_CASES(Advisory, cases_of(ClaimStrategy::advisory));
 
@@ -162,7 +162,7 @@ TEST_P(Advisory, counts_the_attempt_at_the_claim_and_leaves_no_transaction_open)
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
-class AdvisoryOnPostgres : public Advisory {};
+using AdvisoryOnPostgres = Advisory;
 
 ROWQ_CASES(AdvisoryOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
@@ -187,7 +187,7 @@ TEST_P(AdvisoryOnPostgres, locks_one_key_for_one_row_whatever_the_backlog) {
     EXPECT_TRUE(eventually([&] { return session().number(locks) == 0; })) << "a key is still held";
 }
 
-class AdvisoryOnServers : public Advisory {};
+using AdvisoryOnServers = Advisory;
 
 ROWQ_CASES(AdvisoryOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::advisory;

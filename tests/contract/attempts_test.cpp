@@ -20,7 +20,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Attempts);
+ROWQ_CASES(Attempts, each_dialect_and_strategy());
 
 TEST_P(Attempts, exhausted_job_moves_to_the_dead_letter_queue) {
     add({.id = 1, .payload = "\"keep\""});
@@ -91,7 +91,7 @@ TEST_P(Attempts, are_counted_for_rows_that_do_not_decode) {
     EXPECT_EQ(count("queue = 'failed'"), 1);
 }
 
-class AttemptsSpentByClaims : public Attempts {};
+using AttemptsSpentByClaims = Attempts;
 
 ROWQ_CASES(AttemptsSpentByClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;

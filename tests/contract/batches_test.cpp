@@ -50,9 +50,9 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Batches);
+ROWQ_CASES(Batches, each_dialect_and_strategy());
 
-class BatchesOfKeys : public Batches {};
+using BatchesOfKeys = Batches;
 
 ROWQ_CASES(BatchesOfKeys, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
@@ -206,7 +206,7 @@ TEST_P(Batches, rejected_settlement_affects_only_its_job) {
     EXPECT_EQ(seen->batches[0].size(), 5U);
 }
 
-class BatchesOnPostgres : public Batches {};
+using BatchesOnPostgres = Batches;
 ROWQ_CASES(BatchesOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres;
            }));
@@ -229,7 +229,7 @@ TEST_P(BatchesOnPostgres, deferred_constraint_violation_affects_only_its_job) {
     EXPECT_EQ(recorder->all(Event::Kind::error)[0].row, "3");
 }
 
-class BatchesOfLeases : public Batches {};
+using BatchesOfLeases = Batches;
 ROWQ_CASES(BatchesOfLeases, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease;
            }));
@@ -256,7 +256,7 @@ TEST_P(BatchesOfLeases, lost_lease_affects_only_its_job) {
     EXPECT_EQ(errors[0].error->code(), ErrorCode::lease_lost);
 }
 
-class BatchesOfUnlockedRows : public Batches {};
+using BatchesOfUnlockedRows = Batches;
 ROWQ_CASES(BatchesOfUnlockedRows, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));
@@ -281,7 +281,7 @@ TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
     EXPECT_EQ(count(), 0);
 }
 
-class BatchesHeldBySessions : public Batches {};
+using BatchesHeldBySessions = Batches;
 ROWQ_CASES(BatchesHeldBySessions, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite;
            }));
@@ -462,7 +462,7 @@ TEST_P(BatchesWithTx, roll_back_when_the_grace_period_ends) {
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 4);
 }
 
-class LeasedBatchesWithTx : public BatchesWithTx {};
+using LeasedBatchesWithTx = BatchesWithTx;
 
 ROWQ_CASES(LeasedBatchesWithTx, cases_of(ClaimStrategy::lease));
 

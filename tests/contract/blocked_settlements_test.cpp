@@ -58,7 +58,7 @@ protected:
     std::unique_ptr<Session> blocker;
 };
 
-class BlockedSettlements : public BlockedSettlementTest {};
+using BlockedSettlements = BlockedSettlementTest;
 
 ROWQ_CASES(BlockedSettlements, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
@@ -130,7 +130,7 @@ TEST_P(BlockedSettlements, do_not_block_shutdown) {
     EXPECT_EQ(count(), 1);
 }
 
-class BlockedLeaseSettlements : public BlockedSettlementTest {};
+using BlockedLeaseSettlements = BlockedSettlementTest;
 
 ROWQ_CASES(BlockedLeaseSettlements, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
@@ -165,7 +165,7 @@ TEST_P(BlockedLeaseSettlements, dead_letter_moves_do_not_delay_acks) {
     EXPECT_EQ(recorder->settled(Outcome::Kind::dead_letter), added);
 }
 
-class SettlementsBlockedByTableLock : public BlockedSettlementTest {};
+using SettlementsBlockedByTableLock = BlockedSettlementTest;
 
 // A table cannot be locked while a server holds row locks in it.
 ROWQ_CASES(SettlementsBlockedByTableLock, cases_where([](const Case& c) {
@@ -187,7 +187,7 @@ TEST_P(SettlementsBlockedByTableLock, commit_before_the_broker_claims_the_jobs_a
     expect_each_ran_once(3);
 }
 
-class SettlementIsolation : public QueueTest {};
+using SettlementIsolation = QueueTest;
 
 ROWQ_CASES(SettlementIsolation, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server == Server::postgres;

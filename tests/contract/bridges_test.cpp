@@ -54,7 +54,7 @@ TEST_P(Bridges, push_joins_a_soci_transaction) {
     expect_committed();
 }
 
-class BridgesOfOneDatabase : public Bridges {};
+using BridgesOfOneDatabase = Bridges;
 ROWQ_CASES(BridgesOfOneDatabase, cases_where([](const Case& c) {
                return (c.server == Server::postgres || c.server == Server::sqlite) &&
                       c.strategy == ClaimStrategy::lease;

@@ -312,7 +312,7 @@ TEST_P(CallerTransactions, never_truncate_a_value_whatever_the_sql_mode) {
     expect_refused({std::string(11, 'x')});
 }
 
-class CallerTransactionsOnPostgres : public CallerTransactions {};
+using CallerTransactionsOnPostgres = CallerTransactions;
 ROWQ_CASES(CallerTransactionsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
@@ -337,7 +337,7 @@ TEST_P(CallerTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_r
     EXPECT_EQ(count(), 0);
 }
 
-class CallerTransactionsOnSqlite : public CallerTransactions {};
+using CallerTransactionsOnSqlite = CallerTransactions;
 ROWQ_CASES(CallerTransactionsOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -361,7 +361,7 @@ TEST_P(CallerTransactionsOnSqlite, do_not_take_a_missing_column_for_a_string) {
     EXPECT_EQ(count(), 0);
 }
 
-class CallerNotifications : public CallerTransactions {};
+using CallerNotifications = CallerTransactions;
 ROWQ_CASES(CallerNotifications, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
@@ -389,7 +389,7 @@ TEST_P(CallerNotifications, notify_is_sent_only_on_commit) {
     EXPECT_EQ(heard(), (std::vector<std::string>{"q"}));
 }
 
-class CallerRoundTrips : public CallerTransactions {};
+using CallerRoundTrips = CallerTransactions;
 ROWQ_CASES(CallerRoundTrips, cases_where([](const Case& c) {
                return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
            }));

@@ -69,7 +69,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(HeldRows);
+ROWQ_CASES(HeldRows, each_dialect_and_strategy());
 
 TEST_P(HeldRows, released_jobs_are_claimed_next) {
     insert_range(session(), 1, 20);
@@ -143,7 +143,7 @@ TEST_P(HeldRows, claim_order_holds_with_null_priority_or_retry_after) {
     }
 }
 
-class HeldKeys : public HeldRows {};
+using HeldKeys = HeldRows;
 
 ROWQ_CASES(HeldKeys, cases_of(ClaimStrategy::advisory));
 
@@ -185,7 +185,7 @@ TEST_P(KeptRows, rows_whose_update_a_trigger_ignores_are_skipped) {
     EXPECT_EQ(count("locked_until IS NULL"), 2);
 }
 
-class KeptKeys : public KeptRows {};
+using KeptKeys = KeptRows;
 
 ROWQ_CASES(KeptKeys, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;
@@ -235,7 +235,7 @@ TEST_P(HeldRowsOnSqlite, delayed_jobs_of_higher_priority_are_not_scanned) {
     EXPECT_LT(steps(claims), 1'000);
 }
 
-class RowsOfOneKey : public HeldRows {};
+using RowsOfOneKey = HeldRows;
 
 ROWQ_CASES(RowsOfOneKey, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;

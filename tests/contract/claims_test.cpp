@@ -270,7 +270,7 @@ TEST_P(Claims, two_brokers_never_claim_the_same_job) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class ClaimsBesideSettlements : public Claims {};
+using ClaimsBesideSettlements = Claims;
 
 ROWQ_CASES(ClaimsBesideSettlements, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::row_lock;
@@ -289,7 +289,7 @@ TEST_P(ClaimsBesideSettlements, go_on_while_workers_wait_for_commits) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
 }
 
-class ClaimsOnPostgres : public Claims {};
+using ClaimsOnPostgres = Claims;
 
 ROWQ_CASES(ClaimsOnPostgres, cases_of(Server::postgres));
 

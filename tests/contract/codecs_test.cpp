@@ -65,7 +65,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Codecs);
+ROWQ_CASES(Codecs, cross_section());
 
 TEST_P(Codecs, text_is_taken_as_it_is) {
     for (const std::string text : {"", "x", "Zoë\n\t\"'\\", "{\"not\": json"})
@@ -225,7 +225,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(RowMode);
+ROWQ_CASES(RowMode, cross_section());
 
 TEST_P(RowMode, hands_over_the_row_as_it_was_pushed) {
     create();

@@ -60,7 +60,7 @@ protected:
 
     [[nodiscard]] static long long epoch_now() { return Clock().now().time_since_epoch() / 1s; }
 };
-ROWQ_EVERY_CASE(ColumnRoles);
+ROWQ_CASES(ColumnRoles, each_dialect_and_strategy());
 
 // Has enough jobs for claims to resume from their cursor, and for lists to have several pages.
 class ReversedPriority : public ColumnRoles {
@@ -112,7 +112,7 @@ protected:
         EXPECT_EQ(ran, expected);
     }
 };
-ROWQ_EVERY_CASE(ReversedPriority);
+ROWQ_CASES(ReversedPriority, each_dialect_and_strategy());
 
 TEST_P(ReversedPriority, with_the_recommended_indexes) {
     expect_order(tasks().queue("queue"), " NOT NULL", true);
@@ -121,7 +121,7 @@ TEST_P(ReversedPriority, without_an_index) {
     expect_order(tasks().queue("queue"), " NOT NULL", false);
 }
 TEST_P(ReversedPriority, in_a_nullable_column) { expect_order(tasks().queue("queue"), "", true); }
-class ReversedFifoPriority : public ReversedPriority {};
+using ReversedFifoPriority = ReversedPriority;
 ROWQ_CASES(ReversedFifoPriority, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
@@ -226,7 +226,7 @@ TEST_P(ColumnRoles, attempts_from_zero_allow_exactly_max_attempts_runs) {
     EXPECT_EQ(values("attempts"), Texts{"3"});
 }
 
-class LeaseRoles : public ColumnRoles {};
+using LeaseRoles = ColumnRoles;
 ROWQ_CASES(LeaseRoles, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeaseRoles, renewals_leave_started_at_alone_and_an_ack_can_keep_locked_at) {
@@ -361,7 +361,7 @@ TEST_P(LeaseRoles, order_over_random_ids_causes_a_warning) {
     EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "random order"));
 }
 
-class WholeSecondTokens : public ColumnRoles {};
+using WholeSecondTokens = ColumnRoles;
 ROWQ_CASES(WholeSecondTokens, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

@@ -182,7 +182,7 @@ struct Trace {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trace, id, hops)
 
-class TypedHeaders : public QueueTest {};
+using TypedHeaders = QueueTest;
 
 ROWQ_CASES(TypedHeaders, cases_of(ClaimStrategy::lease));
 

@@ -34,7 +34,7 @@ TEST_P(Conflicts, of_a_publish_are_retried) {
     EXPECT_EQ(broker.conflicts(), 2);
 }
 
-class ConflictsOfLeases : public Conflicts {};
+using ConflictsOfLeases = Conflicts;
 
 ROWQ_CASES(ConflictsOfLeases, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -53,7 +53,7 @@ TEST_P(ConflictsOfLeases, of_claims_and_settlements_by_lease_are_retried) {
     EXPECT_EQ(count(), 0);
 }
 
-class ConflictsOfSessions : public Conflicts {};
+using ConflictsOfSessions = Conflicts;
 
 ROWQ_CASES(ConflictsOfSessions, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
@@ -123,7 +123,7 @@ TEST_P(CertificationFailures, differ_from_the_refusal_during_a_change_of_primary
     EXPECT_EQ(error->cause(), ErrorCause::read_only);
 }
 
-class ConflictsOfMany : public QueueTest {};
+using ConflictsOfMany = QueueTest;
 
 ROWQ_EVERY_CASE(ConflictsOfMany);
 

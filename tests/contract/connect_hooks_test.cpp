@@ -9,9 +9,9 @@
 
 namespace rowq::test { namespace {
 
-class OnConnectState : public QueueTest {};
+using OnConnectState = QueueTest;
 
-ROWQ_EVERY_CASE(OnConnectState);
+ROWQ_CASES(OnConnectState, each_dialect_and_strategy());
 
 TEST_P(OnConnectState, survives_session_resets_and_reconnects) {
     if (postgres())
@@ -54,7 +54,7 @@ TEST_P(OnConnectState, survives_session_resets_and_reconnects) {
     EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
 }
 
-class OnConnectFailures : public QueueTest {};
+using OnConnectFailures = QueueTest;
 
 ROWQ_CASES(OnConnectFailures, cases_of(ClaimStrategy::lease));
 
@@ -74,7 +74,7 @@ TEST_P(OnConnectFailures, fail_the_connection_until_the_hook_succeeds) {
     }
 }
 
-class OnConnectOnPostgres : public QueueTest {};
+using OnConnectOnPostgres = QueueTest;
 
 ROWQ_CASES(OnConnectOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -110,7 +110,7 @@ TEST_P(OnConnectOnPostgres, is_refused_behind_a_transaction_pooler) {
     EXPECT_EQ(start_error(broker).value().code(), ErrorCode::invalid_config);
 }
 
-class PasswordCallbacks : public QueueTest {};
+using PasswordCallbacks = QueueTest;
 
 ROWQ_CASES(PasswordCallbacks, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -69,7 +69,7 @@ TEST_P(Counts, each_subscription_adds_only_its_worker_thread) {
     EXPECT_TRUE(eventually([&] { return threads() <= before; }));
 }
 
-class RoundTrips : public QueueTest {};
+using RoundTrips = QueueTest;
 
 ROWQ_CASES(RoundTrips, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
@@ -129,7 +129,7 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
         << "half of them are heartbeats";
 }
 
-class CountsOfKeys : public Counts {};
+using CountsOfKeys = Counts;
 
 ROWQ_CASES(CountsOfKeys, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;

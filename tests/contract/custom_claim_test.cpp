@@ -19,7 +19,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(CustomClaims);
+ROWQ_CASES(CustomClaims, each_dialect_and_strategy());
 
 TEST_P(CustomClaims, choose_and_order_jobs_with_a_join) {
     insert_range(session(), 1, 6);
@@ -94,7 +94,7 @@ TEST_P(CustomClaims, keep_their_order_with_uuid_ids) {
     }
 }
 
-class CustomLeaseClaims : public CustomClaims {};
+using CustomLeaseClaims = CustomClaims;
 
 ROWQ_CASES(CustomLeaseClaims, cases_of(ClaimStrategy::lease));
 

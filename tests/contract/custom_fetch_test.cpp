@@ -32,7 +32,7 @@ protected:
         "WHERE o.id IN ({ids})";
 };
 
-ROWQ_EVERY_CASE(Fetching);
+ROWQ_CASES(Fetching, cross_section());
 
 template <class Description>
 auto with_strategy(ClaimStrategy strategy, const Description& description) {
@@ -92,7 +92,7 @@ TEST_P(Fetching, supports_payloads_and_batches) {
     EXPECT_EQ(names, (std::vector<std::string>{"alan", "ada", "ada"}));
 }
 
-class FetchingOnPostgres : public Fetching {};
+using FetchingOnPostgres = Fetching;
 
 ROWQ_CASES(FetchingOnPostgres, cases_of(Server::postgres));
 

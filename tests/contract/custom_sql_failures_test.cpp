@@ -61,7 +61,7 @@ TEST_P(CustomUnlock, receives_the_same_type_as_lock) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class CustomFetchTimeout : public QueueTest {};
+using CustomFetchTimeout = QueueTest;
 
 ROWQ_CASES(CustomFetchTimeout, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease &&

@@ -28,7 +28,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(CustomStatements);
+ROWQ_CASES(CustomStatements, each_dialect_and_strategy());
 
 TEST_P(CustomStatements, replace_the_built_in_settlements) {
     for (int id = 1; id <= 5; ++id) add({.id = id});
@@ -139,7 +139,7 @@ TEST_P(CustomStatements, are_checked_when_the_subscription_opens) {
     EXPECT_NE(recorded({.where = "stat = 'new'"}).find("schema"), std::string::npos);
 }
 
-class CustomStatementsOfLeases : public CustomStatements {};
+using CustomStatementsOfLeases = CustomStatements;
 
 ROWQ_CASES(CustomStatementsOfLeases, cases_of(ClaimStrategy::lease));
 
@@ -211,7 +211,7 @@ TEST_P(CustomStatementsOfLeases, custom_renew_extends_leases_and_detects_loss) {
     EXPECT_EQ(recorder->count(Event::Kind::lost), 1);
 }
 
-class CustomRenewalsOnServers : public CustomStatements {};
+using CustomRenewalsOnServers = CustomStatements;
 
 ROWQ_CASES(CustomRenewalsOnServers, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
@@ -251,7 +251,7 @@ TEST_P(CustomRenewalsOnServers, locked_row_does_not_block_other_renewals) {
     EXPECT_EQ(recorder->count(Event::Kind::lost), 0);
 }
 
-class CustomLocks : public QueueTest {};
+using CustomLocks = QueueTest;
 
 ROWQ_CASES(CustomLocks, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;

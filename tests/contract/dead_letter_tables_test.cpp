@@ -28,7 +28,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(DeadLetterTables);
+ROWQ_CASES(DeadLetterTables, cross_section());
 
 TEST_P(DeadLetterTables, startup_rejects_a_table_that_lacks_a_column) {
     session().run("ALTER TABLE jobs ADD COLUMN tenant varchar(10)");
@@ -59,7 +59,7 @@ TEST_P(DeadLetterTables, dead_letter_move_preserves_a_column_added_after_startup
     EXPECT_EQ(session().one("SELECT tenant FROM dead_letters WHERE id = 2"), "acme");
 }
 
-class DeadLetterTablesOfPostgres : public DeadLetterTables {};
+using DeadLetterTablesOfPostgres = DeadLetterTables;
 
 ROWQ_CASES(DeadLetterTablesOfPostgres, cases_of(Server::postgres));
 

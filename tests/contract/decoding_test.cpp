@@ -35,7 +35,7 @@ protected:
     static void ignore(const nlohmann::json&) {}
 };
 
-ROWQ_EVERY_CASE(Decoding);
+ROWQ_CASES(Decoding, cross_section());
 
 TEST_P(Decoding, failures_go_to_the_dead_letter_where_there_is_one) {
     Broker broker = this->broker();
@@ -134,7 +134,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(UndecodableIds);
+ROWQ_CASES(UndecodableIds, each_dialect_and_strategy());
 
 TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
     create();
@@ -166,7 +166,7 @@ TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
     EXPECT_NE(recorded[0].text.find("8; such as rowid "), std::string::npos) << recorded[0].text;
 }
 
-class UndecodableIdsOnSqlite : public UndecodableIds {};
+using UndecodableIdsOnSqlite = UndecodableIds;
 
 ROWQ_CASES(UndecodableIdsOnSqlite, cases_of(Server::sqlite));
 

@@ -33,9 +33,9 @@ private:
     std::deque<Delivery> deliveries_;
 };
 
-class Deferred : public QueueTest {};
+using Deferred = QueueTest;
 
-ROWQ_EVERY_CASE(Deferred);
+ROWQ_CASES(Deferred, each_strategy());
 
 TEST_P(Deferred, deliveries_are_settled_by_another_thread) {
     add({.id = 1});
@@ -270,7 +270,7 @@ TEST_P(Deferred, settlement_within_the_grace_period_commits) {
     EXPECT_EQ(recorder->all(Event::Kind::stopped).at(0).count, 0U);
 }
 
-class DeferredLeases : public Deferred {};
+using DeferredLeases = Deferred;
 
 ROWQ_CASES(DeferredLeases, cases_of(ClaimStrategy::lease));
 
@@ -315,7 +315,7 @@ TEST_P(Deferred, handler_cannot_call_stop_even_after_settling) {
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
-class DeferredByLease : public Deferred {};
+using DeferredByLease = Deferred;
 
 ROWQ_CASES(DeferredByLease, cases_of(ClaimStrategy::lease));
 

@@ -193,11 +193,11 @@ std::vector<Case> lease_cases_on(std::set<Server> servers) {
         [&](const Case& c) { return is_lease_case(c) && servers.contains(c.server); });
 }
 
-class DoctorOnEachDatabase : public Doctor {};
-class DoctorOnServers : public Doctor {};
-class DoctorOnPostgres : public Doctor {};
-class DoctorOnMysql : public Doctor {};
-class DoctorOnSqlite : public Doctor {};
+using DoctorOnEachDatabase = Doctor;
+using DoctorOnServers = Doctor;
+using DoctorOnPostgres = Doctor;
+using DoctorOnMysql = Doctor;
+using DoctorOnSqlite = Doctor;
 
 ROWQ_EVERY_CASE(Doctor);
 ROWQ_CASES(DoctorOnEachDatabase, cases_where(is_lease_case));
@@ -709,7 +709,7 @@ protected:
     }
 };
 
-class DoctorOnOwnMysql : public DoctorOnOwnServer {};
+using DoctorOnOwnMysql = DoctorOnOwnServer;
 ROWQ_CASES(DoctorOnOwnMysql, lease_cases_on({Server::mysql, Server::mariadb}));
 
 TEST_P(DoctorOnOwnMysql, reports_the_state_of_the_server) {

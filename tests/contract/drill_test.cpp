@@ -196,10 +196,10 @@ std::vector<Case> drill_cells(std::set<std::string> names) {
     return cases_where([&](const Case& c) { return names.contains(to_string(c)); });
 }
 
-class DrillOnServers : public Drill {};
-class DrillOnPostgres : public Drill {};
-class LongDrill : public Drill {};
-class DrillWithAdvisoryLocks : public Drill {};
+using DrillOnServers = Drill;
+using DrillOnPostgres = Drill;
+using LongDrill = Drill;
+using DrillWithAdvisoryLocks = Drill;
 ROWQ_CASES(
     Drill, drill_cells({"postgres_lease", "mysql_lease", "mariadb_row_lock", "sqlite_advisory"}));
 ROWQ_CASES(DrillOnServers, drill_cells({"postgres_lease", "postgres_row_lock", "mysql_lease"}));

@@ -116,7 +116,7 @@ protected:
 };
 
 // Reasons that follow from the rows.
-class ExplainRows : public ExplainFixture {};
+using ExplainRows = ExplainFixture;
 ROWQ_CASES(ExplainRows, cases_of(ClaimStrategy::lease));
 
 TEST_P(ExplainRows, names_missing_done_dead_and_delayed_jobs) {
@@ -285,7 +285,7 @@ TEST_P(ExplainRows, names_the_holder_of_a_table_lock_without_waiting_for_it) {
 }
 
 // Locks on a server.
-class ExplainServerLocks : public ExplainFixture {};
+using ExplainServerLocks = ExplainFixture;
 ROWQ_CASES(ExplainServerLocks, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
@@ -365,7 +365,7 @@ TEST_P(ExplainServerLocks, turns_missing_privileges_into_notes) {
 }
 
 // Running jobs, whose locks differ in every cell.
-class ExplainRunning : public ExplainFixture {};
+using ExplainRunning = ExplainFixture;
 ROWQ_EVERY_CASE(ExplainRunning);
 
 TEST_P(ExplainRunning, names_the_worker_and_the_job_that_holds_the_key) {
@@ -398,7 +398,7 @@ TEST_P(ExplainRunning, sees_the_claim_without_control_tables) {
 }
 
 // Reasons that follow from heartbeats, which are the same on every database.
-class ExplainOnPostgres : public ExplainFixture {};
+using ExplainOnPostgres = ExplainFixture;
 ROWQ_CASES(ExplainOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
@@ -519,7 +519,7 @@ TEST_P(ExplainOnPostgres, finds_prepared_transactions) {
     EXPECT_PRED2(explanation_mentions, explanation.reasons[0].fix, "ROLLBACK PREPARED");
 }
 
-class ExplainOnSqlite : public ExplainFixture {};
+using ExplainOnSqlite = ExplainFixture;
 ROWQ_CASES(ExplainOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::row_lock;
            }));

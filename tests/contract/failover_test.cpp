@@ -241,7 +241,7 @@ TEST_P(Failover, moves_workers_publishers_and_pending_acks_to_the_new_primary) {
     fail_over(old, true);
 }
 
-class ReadOnlyErrors : public QueueTest {};
+using ReadOnlyErrors = QueueTest;
 ROWQ_CASES(ReadOnlyErrors, cases_of(Server::postgres));
 
 TEST_P(ReadOnlyErrors, count_against_a_handler_that_made_its_own_transaction_read_only) {

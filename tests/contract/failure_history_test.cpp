@@ -35,7 +35,7 @@ protected:
         EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
     }
 };
-ROWQ_EVERY_CASE(FailureHistory);
+ROWQ_CASES(FailureHistory, cross_section());
 
 TEST_P(FailureHistory, keeps_the_last_ten_failures_of_a_job_that_dies_in_its_queue) {
     add_columns("text", json_type());

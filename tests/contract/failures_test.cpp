@@ -37,7 +37,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Failures);
+ROWQ_CASES(Failures, each_strategy());
 
 TEST_P(Failures, are_reported_and_retried_with_backoff_and_jitter) {
     insert_range(session(), 1, 20);

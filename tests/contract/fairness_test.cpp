@@ -88,14 +88,14 @@ private:
     std::string started_;
 };
 
-class Fairness : public TenantTest {};
-ROWQ_EVERY_CASE(Fairness);
+using Fairness = TenantTest;
+ROWQ_CASES(Fairness, each_dialect_and_strategy());
 
 // For scenarios whose SQL does not depend on the claim strategy.
-class FairLeases : public TenantTest {};
+using FairLeases = TenantTest;
 ROWQ_CASES(FairLeases, cases_of(ClaimStrategy::lease));
 
-class FairOnSqlite : public TenantTest {};
+using FairOnSqlite = TenantTest;
 ROWQ_CASES(FairOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -344,7 +344,7 @@ TEST_P(FairLeases, a_small_search_step_looks_past_the_delayed_jobs_of_a_key) {
     EXPECT_TRUE(keys == std::vector<Value>{std::string("b")});
 }
 
-class FairOnPostgres : public TenantTest {};
+using FairOnPostgres = TenantTest;
 ROWQ_CASES(FairOnPostgres, cases_of(Server::postgres));
 
 // The statistics say that all jobs have one key, which makes the key index look useless.

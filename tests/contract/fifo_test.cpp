@@ -60,7 +60,7 @@ private:
 
 ROWQ_CASES(Fifo, cases_where([](const Case& c) { return c.strategy != ClaimStrategy::advisory; }));
 
-class FifoBesideRenewals : public Fifo {};
+using FifoBesideRenewals = Fifo;
 ROWQ_CASES(FifoBesideRenewals, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
@@ -187,7 +187,7 @@ TEST_P(Fifo, a_finished_row_does_not_block_its_group) {
     EXPECT_EQ(count("processed_at IS NOT NULL"), 2);
 }
 
-class FifoOnMysql : public Fifo {};
+using FifoOnMysql = Fifo;
 
 ROWQ_CASES(FifoOnMysql, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory &&
@@ -211,7 +211,7 @@ TEST_P(FifoOnMysql, group_names_follow_the_column_collation) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }
 
-class FifoByLease : public Fifo {};
+using FifoByLease = Fifo;
 
 ROWQ_CASES(FifoByLease, cases_of(ClaimStrategy::lease));
 
@@ -298,7 +298,7 @@ TEST_P(AllQueues, groups_run_concurrently_and_each_in_order_across_brokers) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class FifoAllByLease : public AllQueues {};
+using FifoAllByLease = AllQueues;
 ROWQ_CASES(FifoAllByLease, cases_of(ClaimStrategy::lease));
 
 // Otherwise a stalled holder could resume and renew its lease while another job of the group runs.

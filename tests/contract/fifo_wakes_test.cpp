@@ -20,9 +20,7 @@ protected:
     }
 };
 
-ROWQ_CASES(FifoWakes, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(FifoWakes, without_advisory(cross_section()));
 
 TEST_P(FifoWakes, find_each_row_of_each_group) {
     constexpr int rows = 400, groups = 7;

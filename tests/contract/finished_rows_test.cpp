@@ -201,7 +201,7 @@ TEST_P(FinishedRows, are_skipped_by_status) {
     expect_few_reads(roles);
 }
 
-class FinishedFifoRows : public FinishedRows {};
+using FinishedFifoRows = FinishedRows;
 
 ROWQ_CASES(FinishedFifoRows, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
@@ -248,7 +248,7 @@ TEST_P(FinishedFifoRows, do_not_hide_groups_behind_a_large_blocked_one) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }
 
-class FinishedRowsInFullIndex : public FinishedRows {};
+using FinishedRowsInFullIndex = FinishedRows;
 
 ROWQ_CASES(FinishedRowsInFullIndex, cases_where([](const Case& c) {
                return c.server != Server::postgres && c.strategy == ClaimStrategy::row_lock;

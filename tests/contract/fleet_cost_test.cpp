@@ -40,7 +40,7 @@ protected:
         session().run("DELETE FROM jobs");
     }
 };
-class FleetCostOnPostgres : public FleetCost {};
+using FleetCostOnPostgres = FleetCost;
 
 ROWQ_CASES(FleetCost, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

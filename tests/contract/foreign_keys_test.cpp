@@ -129,7 +129,7 @@ TEST_P(LockedLeases, keep_their_fifo_group) {
     EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
 }
 
-class KeyShareLocks : public ReferencedJobs {};
+using KeyShareLocks = ReferencedJobs;
 ROWQ_CASES(KeyShareLocks, cases_of(Server::postgres));
 
 TEST_P(KeyShareLocks, of_the_handlers_own_connection_do_not_wait_for_its_worker) {
@@ -180,7 +180,7 @@ TEST_P(KeyShareLocks, make_claims_that_change_a_key_skip_the_row) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class SelfDeadlock : public ReferencedJobs {};
+using SelfDeadlock = ReferencedJobs;
 ROWQ_CASES(SelfDeadlock, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite;
            }));

@@ -73,8 +73,8 @@ private:
 };
 ROWQ_CASES(Fork, cases_of(ClaimStrategy::row_lock));
 
-class ForkWithJob : public Fork {};
-ROWQ_EVERY_CASE(ForkWithJob);
+using ForkWithJob = Fork;
+ROWQ_CASES(ForkWithJob, each_dialect_and_strategy());
 
 TEST_P(Fork, rejects_an_inherited_publisher_and_broker) {
     auto parent = broker();

@@ -13,9 +13,9 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Snoozing : public QueueTest {};
+using Snoozing = QueueTest;
 
-ROWQ_EVERY_CASE(Snoozing);
+ROWQ_CASES(Snoozing, cross_section());
 
 TEST_P(Snoozing, delays_a_job_without_using_an_attempt) {
     add({.id = 1});

@@ -18,7 +18,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Idle : public QueueTest {};
+using Idle = QueueTest;
 
 ROWQ_EVERY_CASE(Idle);
 
@@ -123,7 +123,7 @@ TEST_P(SharedPoll, passes_on_pauses_while_another_of_its_tables_is_locked) {
     }
 }
 
-class SharedPollOnPostgres : public SharedPoll {};
+using SharedPollOnPostgres = SharedPoll;
 
 ROWQ_CASES(SharedPollOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -137,7 +137,7 @@ TEST_P(SharedPollOnPostgres, is_as_cheap_behind_pgbouncer) {
         network, RelayTo(database()).url_with(network.host_and_port()));
 }
 
-class IdleBesideLocks : public QueueTest {};
+using IdleBesideLocks = QueueTest;
 
 ROWQ_CASES(IdleBesideLocks, cases_of(Server::postgres));
 

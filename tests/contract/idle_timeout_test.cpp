@@ -58,7 +58,7 @@ TEST_P(IdleTimeouts, end_with_a_commit_or_a_rollback) {
     EXPECT_EQ(timeout_for(*open, Use::application), unlimited);
 }
 
-class IdleTimeoutsOnGalera : public IdleTimeouts {};
+using IdleTimeoutsOnGalera = IdleTimeouts;
 
 ROWQ_CASES(IdleTimeoutsOnGalera, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server == Server::mariadb;

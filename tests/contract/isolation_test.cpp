@@ -5,7 +5,7 @@
 
 namespace rowq::test { namespace {
 
-class IsolationOfTables : public QueueTest {};
+using IsolationOfTables = QueueTest;
 
 ROWQ_EVERY_CASE(IsolationOfTables);
 

@@ -44,7 +44,7 @@ protected:
         return detail::adopt::TableSurvey(*connected, "jobs").id().name;
     }
 };
-ROWQ_EVERY_CASE(SharedIds);
+ROWQ_CASES(SharedIds, cross_section());
 
 TEST_P(SharedIds, are_refused_at_startup) {
     for (const char* keys : {", PRIMARY KEY (tenant, id)", ", UNIQUE (id, tenant)", ""}) {
@@ -95,7 +95,7 @@ TEST_P(SharedIds, may_hide_behind_a_view) {
 }
 
 // A parent's primary key does not cover its children.
-class InheritedIds : public SharedIds {};
+using InheritedIds = SharedIds;
 ROWQ_CASES(InheritedIds, cases_of(Server::postgres));
 
 TEST_P(InheritedIds, are_checked_by_each_statement) {

@@ -43,7 +43,7 @@ protected:
     static void fail(const std::string&) { throw std::runtime_error("failed"); }
 };
 
-ROWQ_EVERY_CASE(JobKinds);
+ROWQ_CASES(JobKinds, cross_section());
 
 TEST_P(JobKinds, reach_typed_handlers_by_their_exact_name_or_alias) {
     const std::string odd = "App\\Jobs\\It's ?1 $1 {id} \u00e9";

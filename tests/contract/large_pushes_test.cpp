@@ -128,7 +128,7 @@ TEST_P(LargePushes, of_a_process_that_is_killed_leave_nothing) {
     expect_each_once(numbers, ids);
 }
 
-class LargePushesToServers : public LargePushes {};
+using LargePushesToServers = LargePushes;
 
 ROWQ_CASES(LargePushesToServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

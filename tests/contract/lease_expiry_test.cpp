@@ -11,7 +11,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class LeaseExpiry : public QueueTest {};
+using LeaseExpiry = QueueTest;
 
 ROWQ_CASES(LeaseExpiry, cases_of(ClaimStrategy::lease));
 
@@ -81,7 +81,7 @@ TEST_P(ConcurrentLeases, lost_lease_does_not_block_other_renewals) {
     expect_row_2_is_kept();
 }
 
-class LeasesBesideLocks : public ConcurrentLeases {};
+using LeasesBesideLocks = ConcurrentLeases;
 
 ROWQ_CASES(LeasesBesideLocks, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -161,7 +161,7 @@ TEST_P(LeaseExpiry, expiry_during_the_claim_releases_jobs_without_spending_an_at
     EXPECT_EQ(recorder->all(Event::Kind::started).at(0).attempt, 1);
 }
 
-class LeasesBesideALockedTable : public QueueTest {};
+using LeasesBesideALockedTable = QueueTest;
 
 ROWQ_CASES(LeasesBesideALockedTable, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

@@ -47,7 +47,7 @@ TEST_P(LeaseTakeover, spares_the_running_head_of_a_fifo_group) {
     expect_one_run({.fifo = true}, "other");
 }
 
-class LeaseTakeoverOnSqlite : public LeaseTakeover {};
+using LeaseTakeoverOnSqlite = LeaseTakeover;
 
 ROWQ_CASES(LeaseTakeoverOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

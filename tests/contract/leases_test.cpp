@@ -162,7 +162,7 @@ TEST_P(Leases, pending_settlements_apply_backpressure_to_workers) {
     EXPECT_EQ(count(), 0);
 }
 
-class LateSettlement : public Leases {};
+using LateSettlement = Leases;
 
 ROWQ_CASES(LateSettlement, cases_of(ClaimStrategy::lease));
 
@@ -271,7 +271,7 @@ TEST_P(Leases, reclaiming_a_manually_cleared_lease_stops_the_first_run) {
     EXPECT_EQ(count(), 0);
 }
 
-class LeasesOnSqlite : public Leases {};
+using LeasesOnSqlite = Leases;
 
 ROWQ_CASES(LeasesOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -79,16 +79,16 @@ private:
 };
 ROWQ_EVERY_CASE(Limited);
 
-class LimitedLeases : public Limited {};
+using LimitedLeases = Limited;
 ROWQ_CASES(LimitedLeases, cases_of(ClaimStrategy::lease));
 
 // For what does not depend on the database.
-class LimitedOnSqlite : public Limited {};
+using LimitedOnSqlite = Limited;
 ROWQ_CASES(LimitedOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-class LimitedLocks : public Limited {};
+using LimitedLocks = Limited;
 ROWQ_CASES(LimitedLocks, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;
            }));

@@ -14,7 +14,7 @@ struct ListenSuppressor final : PostgresDialect {
     std::atomic<bool> active{true};
 };
 
-class ListenerRecovery : public QueueTest {};
+using ListenerRecovery = QueueTest;
 ROWQ_CASES(ListenerRecovery, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

@@ -48,7 +48,7 @@ TEST_P(Neighbours, partial_claim_does_not_block_inserts) {
     for (auto& row : rows) claims.settle(std::move(row));
 }
 
-class NeighboursOnServers : public Neighbours {};
+using NeighboursOnServers = Neighbours;
 
 ROWQ_CASES(NeighboursOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
@@ -62,7 +62,7 @@ TEST_P(NeighboursOnServers, locked_rows_are_skipped) {
     other->run("ROLLBACK");
 }
 
-class NeighboursOnMysql : public Neighbours {};
+using NeighboursOnMysql = Neighbours;
 
 ROWQ_CASES(NeighboursOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;

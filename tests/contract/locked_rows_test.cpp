@@ -90,7 +90,7 @@ TEST_P(LockedRows, do_not_block_the_worker_that_releases_them) {
 }
 
 // With advisory locks, each worker settles its own job and claims the next in the same round trip.
-class SettledOneByOne : public LockedRows {};
+using SettledOneByOne = LockedRows;
 
 ROWQ_CASES(SettledOneByOne, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;

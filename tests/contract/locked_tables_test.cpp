@@ -80,7 +80,7 @@ TEST_P(LockedTable, does_not_block_renewals_or_settlements_of_other_tables) {
     EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
 }
 
-class ClaimsWithALockLimit : public QueueTest {};
+using ClaimsWithALockLimit = QueueTest;
 
 ROWQ_CASES(ClaimsWithALockLimit, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;

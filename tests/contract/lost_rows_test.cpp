@@ -74,7 +74,7 @@ TEST_P(LostRows, rerun_in_this_process_only_after_their_handler_returns) {
     EXPECT_EQ(count(), 0);
 }
 
-class LostRowsOfWriters : public LostRows {};
+using LostRowsOfWriters = LostRows;
 
 ROWQ_CASES(LostRowsOfWriters, cases_where([](const Case& c) {
                return c.server != Server::sqlite;

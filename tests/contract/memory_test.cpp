@@ -41,7 +41,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Memory);
+ROWQ_CASES(Memory, each_dialect_and_strategy());
 
 // Returns the allocation limit per job. Each claim and commit also allocates, and in slow builds
 // fewer jobs share that cost. libmariadb allocates per statement, and the advisory strategy runs
@@ -78,7 +78,7 @@ TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {
 }
 
 // Uses the lease strategy, where one claim can return many jobs.
-class MemoryOfMany : public Memory {};
+using MemoryOfMany = Memory;
 ROWQ_CASES(MemoryOfMany, cases_of(ClaimStrategy::lease));
 
 TEST_P(MemoryOfMany, claims_are_limited_by_payload_size) {

@@ -111,7 +111,7 @@ TEST_P(MysqlParameters, a_large_payload_is_not_inflated) {
     EXPECT_EQ(count("LENGTH(payload) > 9000000"), 1);
 }
 
-class MysqlProcedures : public MysqlParameters {};
+using MysqlProcedures = MysqlParameters;
 ROWQ_CASES(MysqlProcedures, cases_where(is_mysql_case));
 
 TEST_P(MysqlProcedures, a_call_returns_its_first_result_set) {
@@ -149,7 +149,7 @@ TEST_P(MysqlProcedures, a_custom_ack_may_return_result_sets) {
     EXPECT_EQ(count(), 0);
 }
 
-class MysqlUnsignedIds : public MysqlParameters {};
+using MysqlUnsignedIds = MysqlParameters;
 ROWQ_CASES(MysqlUnsignedIds, cases_where(is_mysql_case));
 
 // These ids are all equal when compared as doubles.

@@ -30,7 +30,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(NativeSessions);
+ROWQ_CASES(NativeSessions, cross_section());
 
 TEST_P(NativeSessions, native_statements_join_the_transaction) {
     add({.id = 1});

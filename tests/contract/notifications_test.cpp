@@ -52,7 +52,7 @@ TEST_P(Notifications, listener_reconnects_after_each_terminated_session) {
     }
 }
 
-class SilentConnections : public Notifications {};
+using SilentConnections = Notifications;
 
 ROWQ_CASES(SilentConnections, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

@@ -56,7 +56,7 @@ private:
     std::optional<Broker> console_;
 };
 
-ROWQ_EVERY_CASE(Operating);
+ROWQ_CASES(Operating, cross_section());
 
 TEST_P(Operating, a_pause_releases_prefetched_jobs_and_outlives_the_worker) {
     insert_range(session(), 1, 300);
@@ -364,7 +364,7 @@ private:
     std::shared_ptr<StallsOnPause> stall_;
 };
 
-ROWQ_EVERY_CASE(Cancelling);
+ROWQ_CASES(Cancelling, each_dialect_and_strategy());
 
 TEST_P(Cancelling, the_holder_ends_the_job_without_releasing_it) {
     add({.id = 1});
@@ -515,7 +515,7 @@ TEST_P(Cancelling, a_claimed_job_that_looks_delayed_is_not_changed) {
     EXPECT_EQ(count("id = 1"), 1);
 }
 
-class OperatingServices : public Operating {};
+using OperatingServices = Operating;
 
 ROWQ_CASES(OperatingServices, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
@@ -708,11 +708,9 @@ TEST_P(SettlementEffects, do_not_run_if_the_job_is_no_longer_there) {
     }
 }
 
-class OperatingFifo : public Operating {};
+using OperatingFifo = Operating;
 
-ROWQ_CASES(OperatingFifo, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(OperatingFifo, without_advisory(cross_section()));
 
 TEST_P(OperatingFifo, a_paused_group_does_not_hold_up_the_others) {
     add({.id = 1, .queue = "a"});
@@ -760,7 +758,7 @@ TEST_P(OperatingFifo, the_next_job_waits_until_a_cancelled_head_has_returned) {
     EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
 }
 
-class OperatingOnMysql : public Operating {};
+using OperatingOnMysql = Operating;
 
 ROWQ_CASES(OperatingOnMysql, cases_where([](const Case& c) {
                return c.server != Server::postgres && c.server != Server::sqlite &&
@@ -897,7 +895,7 @@ TEST_P(Restoring, a_new_worker_waits_for_a_missing_table) {
     EXPECT_TRUE(is_paused(started_worker())) << "pg_restore adds the keys after the rows";
 }
 
-class DeadLetterNames : public Operating {};
+using DeadLetterNames = Operating;
 
 ROWQ_CASES(DeadLetterNames, cases_of(ClaimStrategy::lease));
 
@@ -961,7 +959,7 @@ TEST_P(DeadLetterNames, must_not_be_another_spelling_of_the_job_table) {
     }
 }
 
-class WithoutControlTables : public QueueTest {};
+using WithoutControlTables = QueueTest;
 
 ROWQ_CASES(WithoutControlTables, cases_of(ClaimStrategy::lease));
 

@@ -111,9 +111,7 @@ private:
     std::mutex mutex_;
     std::string seen_;
 };
-ROWQ_CASES(OrderedBatches, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(OrderedBatches, without_advisory(each_dialect_and_strategy()));
 
 TEST_P(OrderedBatches, a_job_that_fails_its_batches_kills_no_head_of_another_key) {
     add_keys("abc");
@@ -355,7 +353,7 @@ TEST_P(OrderedBatches, take_five_round_trips_at_most) {
     EXPECT_LE(trips / 2'500.0, 0.05);
 }
 
-class LeasedOrderedBatches : public OrderedBatches {};
+using LeasedOrderedBatches = OrderedBatches;
 ROWQ_CASES(LeasedOrderedBatches, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeasedOrderedBatches, end_before_a_rejected_lease) {

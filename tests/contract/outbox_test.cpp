@@ -41,7 +41,7 @@ protected:
     [[nodiscard]] long long remaining() { return session().number("SELECT count(*) FROM outbox"); }
 };
 
-ROWQ_EVERY_CASE(Outbox);
+ROWQ_CASES(Outbox, each_dialect_and_strategy());
 
 TEST_P(Outbox, uuid_ids_are_generated_delivered_and_settled) {
     for (const auto format : {uuid, binary_uuid}) {
@@ -130,7 +130,7 @@ TEST_P(Outbox, binary_ids_work_in_fifo_groups_named_by_uuids) {
     EXPECT_EQ(seen, ids);
 }
 
-class OutboxLeases : public Outbox {};
+using OutboxLeases = Outbox;
 
 ROWQ_CASES(OutboxLeases, cases_of(ClaimStrategy::lease));
 

@@ -212,7 +212,7 @@ TEST_P(Outcomes, rejected_acks_end_in_dead_letter_without_starving_other_jobs) {
 }
 
 // Excludes the cases that prefetch, because they claim jobs while others are still being settled.
-class RejectionsWithSyncSettle : public Outcomes {};
+using RejectionsWithSyncSettle = Outcomes;
 
 ROWQ_CASES(RejectionsWithSyncSettle, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
@@ -318,7 +318,7 @@ TEST_P(IgnoredSettlements, leave_no_copy_in_a_dead_letter_table) {
     EXPECT_EQ(session().number("SELECT count(*) FROM dead"), 0);
 }
 
-class OutcomesOfUnlockedRows : public Outcomes {};
+using OutcomesOfUnlockedRows = Outcomes;
 
 ROWQ_CASES(OutcomesOfUnlockedRows, cases_where([](const Case& c) {
                return c.server == Server::sqlite || c.strategy != ClaimStrategy::row_lock;

@@ -57,7 +57,7 @@ private:
     std::map<std::string, Ids> started_;
 };
 
-ROWQ_EVERY_CASE(PartitionKeys);
+ROWQ_CASES(PartitionKeys, cross_section());
 
 TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     Broker broker = this->broker();
@@ -223,7 +223,7 @@ TEST_P(OrderedByKey, needs_a_key_in_every_row) {
     EXPECT_EQ(keyless->code(), ErrorCode::invalid_config);
 }
 
-class OrderedByLockKey : public OrderedByKey {};
+using OrderedByLockKey = OrderedByKey;
 
 ROWQ_CASES(OrderedByLockKey, cases_of(ClaimStrategy::advisory));
 

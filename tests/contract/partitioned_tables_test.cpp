@@ -191,7 +191,7 @@ TEST_P(PartitionedTables, partitions_can_be_detached_and_attached_under_load) {
         EXPECT_NE(event.text.find("changed nothing"), std::string::npos) << event.text;
 }
 
-class PartitionedFifo : public PartitionedTables {};
+using PartitionedFifo = PartitionedTables;
 ROWQ_CASES(PartitionedFifo, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::advisory;
            }));
@@ -208,7 +208,7 @@ TEST_P(PartitionedFifo, keeps_strict_order) {
 }
 
 // With row locks, no other session can move a job that is in flight.
-class MovedInFlight : public PartitionedTables {};
+using MovedInFlight = PartitionedTables;
 ROWQ_CASES(MovedInFlight, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::row_lock;
            }));
@@ -236,7 +236,7 @@ TEST_P(MovedInFlight, is_settled_in_its_new_partition) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class PartitionUpkeep : public PartitionedTables {};
+using PartitionUpkeep = PartitionedTables;
 ROWQ_CASES(PartitionUpkeep, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

@@ -36,7 +36,7 @@ protected:
     }
 };
 
-class AdvisoryBehindPgbouncer : public BehindPgbouncer {};
+using AdvisoryBehindPgbouncer = BehindPgbouncer;
 
 ROWQ_CASES(BehindPgbouncer, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::advisory;
@@ -45,7 +45,7 @@ ROWQ_CASES(AdvisoryBehindPgbouncer, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
-class LeasesBehindPgbouncer : public BehindPgbouncer {};
+using LeasesBehindPgbouncer = BehindPgbouncer;
 ROWQ_CASES(LeasesBehindPgbouncer, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

@@ -159,7 +159,7 @@ TEST_P(Suspects, leave_prefetching_on_beside_a_kind_with_one_attempt) {
     EXPECT_GT(std::ranges::max(claims, {}, &RecordedEvent::count).count, 4U);
 }
 
-class RetriesWithoutCrashMark : public CrashEvidence {};
+using RetriesWithoutCrashMark = CrashEvidence;
 ROWQ_CASES(RetriesWithoutCrashMark, cases_of(ClaimStrategy::advisory));
 
 TEST_P(RetriesWithoutCrashMark, are_no_suspects) {
@@ -190,7 +190,7 @@ TEST_P(Suspects, of_several_queues_run_one_at_a_time_in_their_process) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }
 
-class OrphanedClaims : public QueueTest {};
+using OrphanedClaims = QueueTest;
 ROWQ_CASES(OrphanedClaims, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));

@@ -5,7 +5,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Polling : public QueueTest {};
+using Polling = QueueTest;
 
 ROWQ_CASES(Polling, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease &&

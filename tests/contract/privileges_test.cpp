@@ -134,7 +134,7 @@ TEST_P(PrivilegesOnPostgres, a_wait_for_a_restore_ends_without_the_control_table
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-class PrivilegesOnMysql : public Rights {};
+using PrivilegesOnMysql = Rights;
 
 ROWQ_CASES(PrivilegesOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
@@ -168,7 +168,7 @@ TEST_P(PrivilegesOnMysql, error_lists_all_missing_privileges) {
     session().run("DROP USER " + user + "@'%'");
 }
 
-class PrivilegesOnSqlite : public Rights {};
+using PrivilegesOnSqlite = Rights;
 
 ROWQ_CASES(PrivilegesOnSqlite, cases_of(Server::sqlite));
 

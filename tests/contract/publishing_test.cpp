@@ -307,7 +307,7 @@ TEST_P(Publishing, duplicate_id_has_the_same_cause_on_every_database) {
     EXPECT_EQ(error->cause(), ErrorCause::duplicate) << error->what();
 }
 
-class PublishingToPostgres : public Publishing {};
+using PublishingToPostgres = Publishing;
 
 ROWQ_CASES(PublishingToPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -353,7 +353,7 @@ TEST_P(PublishingToPostgres, returns_the_id_as_stored) {
     EXPECT_EQ(publisher.push({"A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "x"}), Id(stored));
 }
 
-class PublishingOnMysql : public QueueTest {};
+using PublishingOnMysql = QueueTest;
 
 ROWQ_CASES(PublishingOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql && c.strategy == ClaimStrategy::lease;

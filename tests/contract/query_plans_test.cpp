@@ -86,7 +86,7 @@ TEST_P(Plans, never_change_the_order_of_a_claim) {
     }
 }
 
-class PlansOnPostgres : public QueueTest {};
+using PlansOnPostgres = QueueTest;
 
 ROWQ_CASES(PlansOnPostgres, cases_of(Server::postgres));
 

@@ -7,11 +7,9 @@
 
 namespace rowq::test { namespace {
 
-class QueueNames : public QueueTest {};
+using QueueNames = QueueTest;
 
-ROWQ_CASES(QueueNames, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(QueueNames, without_advisory(cross_section()));
 
 TEST_P(QueueNames, all_queues_finds_queues_with_unusual_names) {
     const std::vector<std::string> names{"",     " ",      "!", "#general", "$x",   "(none)",
@@ -26,7 +24,7 @@ TEST_P(QueueNames, all_queues_finds_queues_with_unusual_names) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, names.size())) << recorder->troubles();
 }
 
-class QueueNamesOnSqlite : public QueueNames {};
+using QueueNamesOnSqlite = QueueNames;
 
 ROWQ_CASES(QueueNamesOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy != ClaimStrategy::advisory;

@@ -54,12 +54,12 @@ protected:
     std::optional<Broker> worker;
     std::optional<Receiver<std::string>> receiver;
 };
-ROWQ_EVERY_CASE(Receiving);
+ROWQ_CASES(Receiving, each_strategy());
 
-class ReceivingLeases : public Receiving {};
+using ReceivingLeases = Receiving;
 ROWQ_CASES(ReceivingLeases, cases_of(ClaimStrategy::lease));
 
-class ReceivingOnSqlite : public Receiving {};
+using ReceivingOnSqlite = Receiving;
 ROWQ_CASES(ReceivingOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

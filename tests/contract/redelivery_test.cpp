@@ -72,9 +72,9 @@ private:
     std::string runs_;
 };
 
-class Redelivery : public RedeliveryTest {};
+using Redelivery = RedeliveryTest;
 
-ROWQ_EVERY_CASE(Redelivery);
+ROWQ_CASES(Redelivery, each_strategy());
 
 TEST_P(Redelivery, of_a_failing_job_backs_off_without_a_retry_after_column) {
     insert_range(session(), 1, 3);
@@ -105,11 +105,9 @@ TEST_P(Redelivery, an_undecodable_job_is_skipped_and_not_deleted) {
     expect_undecodable_job_is_skipped({.retry_after = false, .partition_key = true});
 }
 
-class FifoRedelivery : public RedeliveryTest {};
+using FifoRedelivery = RedeliveryTest;
 
-ROWQ_CASES(FifoRedelivery, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(FifoRedelivery, without_advisory(each_strategy()));
 
 TEST_P(FifoRedelivery, backoff_keeps_the_order) { expect_order_is_kept({.fifo = true}); }
 
@@ -117,7 +115,7 @@ TEST_P(FifoRedelivery, an_undecodable_head_is_skipped_and_not_deleted) {
     expect_undecodable_job_is_skipped({.retry_after = false, .fifo = true});
 }
 
-class SessionRedelivery : public RedeliveryTest {};
+using SessionRedelivery = RedeliveryTest;
 
 ROWQ_CASES(SessionRedelivery, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
@@ -153,7 +151,7 @@ TEST_P(SessionRedelivery, of_jobs_that_cannot_be_dead_lettered_starves_no_other_
     EXPECT_EQ(recorder->count(Event::Kind::started), 10U);
 }
 
-class RedeliveryLoop : public RedeliveryTest {};
+using RedeliveryLoop = RedeliveryTest;
 
 ROWQ_CASES(RedeliveryLoop, cases_of(Server::postgres));
 

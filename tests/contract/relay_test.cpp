@@ -202,8 +202,6 @@ TEST_P(Relaying, works_with_limits_and_fairness) {
     EXPECT_EQ(stored, (Stored{{"a", "1234"}, {"b", "1234"}}));
 }
 
-ROWQ_CASES(Relaying, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+ROWQ_CASES(Relaying, without_advisory(cross_section()));
 
 }} // namespace rowq::test

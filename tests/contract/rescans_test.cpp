@@ -25,7 +25,7 @@ long long mysql_rows_read(const Claiming& claims) {
     return sum;
 }
 
-class FinishedHead : public QueueTest {};
+using FinishedHead = QueueTest;
 ROWQ_CASES(FinishedHead, cases_of(Server::postgres));
 
 TEST_P(FinishedHead, is_not_read_by_claims_and_hides_no_job) {
@@ -67,7 +67,7 @@ TEST_P(FinishedHead, is_not_read_by_claims_and_hides_no_job) {
 }
 
 // claim_cursor_test.cpp covers the other databases.
-class WaitingHead : public QueueTest {};
+using WaitingHead = QueueTest;
 ROWQ_CASES(WaitingHead, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::postgres &&
                       c.server != Server::sqlite;
@@ -97,7 +97,7 @@ TEST_P(WaitingHead, is_not_read_by_each_claim_and_runs_when_its_key_is_free) {
     }
 }
 
-class LongGroup : public QueueTest {};
+using LongGroup = QueueTest;
 ROWQ_CASES(LongGroup, cases_of(ClaimStrategy::lease));
 
 TEST_P(LongGroup, is_not_read_by_the_claim_of_a_batch) {

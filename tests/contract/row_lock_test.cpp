@@ -9,7 +9,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class RowLock : public QueueTest {};
+using RowLock = QueueTest;
 
 ROWQ_CASES(RowLock, cases_of(ClaimStrategy::row_lock));
 
@@ -49,13 +49,13 @@ TEST_P(RowLock, keeps_the_row_from_every_other_broker) {
     EXPECT_EQ(other_told->count(Event::Kind::started), 1U);
 }
 
-class RowLockOnPostgres : public RowLock {};
+using RowLockOnPostgres = RowLock;
 
 ROWQ_CASES(RowLockOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
 
-class RowLockOnServers : public RowLock {};
+using RowLockOnServers = RowLock;
 
 ROWQ_CASES(RowLockOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;

@@ -98,10 +98,10 @@ protected:
     std::optional<Table<void>> table;
     std::optional<Admin> admin;
 };
-class RunHistoryOfLeases : public RunHistory {};
-class RunHistoryOnServers : public RunHistory {};
+using RunHistoryOfLeases = RunHistory;
+using RunHistoryOnServers = RunHistory;
 
-ROWQ_EVERY_CASE(RunHistory);
+ROWQ_CASES(RunHistory, cross_section());
 ROWQ_CASES(RunHistoryOfLeases, cases_of(ClaimStrategy::lease));
 ROWQ_CASES(RunHistoryOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite;

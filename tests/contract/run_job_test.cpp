@@ -45,7 +45,7 @@ protected:
     std::shared_ptr<Recorder> own_events = std::make_shared<Recorder>();
 };
 
-ROWQ_EVERY_CASE(RunJob);
+ROWQ_CASES(RunJob, cross_section());
 
 TEST_P(RunJob, makes_one_attempt_at_that_job_even_before_it_is_due) {
     insert_range(session(), 1, 5);

@@ -73,10 +73,10 @@ protected:
 };
 ROWQ_CASES(Schedules, cases_of(ClaimStrategy::lease));
 
-class SchedulesWithEachStrategy : public Schedules {};
-ROWQ_EVERY_CASE(SchedulesWithEachStrategy);
+using SchedulesWithEachStrategy = Schedules;
+ROWQ_CASES(SchedulesWithEachStrategy, each_strategy());
 
-class SchedulesOnServers : public Schedules {};
+using SchedulesOnServers = Schedules;
 ROWQ_CASES(SchedulesOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
@@ -263,7 +263,7 @@ TEST_P(Schedules, do_not_wait_for_a_job_from_a_time_when_all_clocks_were_ahead) 
     EXPECT_EQ(count(), 3);
 }
 
-class SchedulesOnPostgres : public Schedules {};
+using SchedulesOnPostgres = Schedules;
 ROWQ_CASES(SchedulesOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

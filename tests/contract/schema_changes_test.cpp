@@ -104,7 +104,7 @@ TEST_P(SchemaChanges, added_column_moves_to_the_dead_letter_table) {
     EXPECT_EQ(session().number("SELECT tenant FROM dead"), 7);
 }
 
-class SchemaChangesOnServers : public SchemaChanges {};
+using SchemaChangesOnServers = SchemaChanges;
 
 ROWQ_CASES(SchemaChangesOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
@@ -135,7 +135,7 @@ TEST_P(SchemaChangesOnServers, columns_widened) {
     EXPECT_NO_THROW(alone.push("1", {.priority = 1}));
 }
 
-class SchemaChangesOnMysql : public SchemaChanges {};
+using SchemaChangesOnMysql = SchemaChanges;
 
 ROWQ_CASES(SchemaChangesOnMysql, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory &&

@@ -55,7 +55,7 @@ TEST_P(ServerClocks, throw_if_the_server_cannot_be_queried) {
     }
 }
 
-class ServerClocksThatAreSet : public ServerClocks {};
+using ServerClocksThatAreSet = ServerClocks;
 
 ROWQ_CASES(ServerClocksThatAreSet, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

@@ -4,7 +4,7 @@
 
 namespace rowq::test { namespace {
 
-class ServerVersions : public QueueTest {};
+using ServerVersions = QueueTest;
 
 ROWQ_CASES(ServerVersions, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 

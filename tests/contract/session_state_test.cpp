@@ -133,7 +133,7 @@ protected:
         EXPECT_EQ(session().number("SELECT count(*) FROM written"), 0);
     }
 };
-ROWQ_EVERY_CASE(SessionState);
+ROWQ_CASES(SessionState, each_dialect_and_strategy());
 
 TEST_P(SessionState, settings_end_with_the_job) { expect_settings_isolated(Via::run); }
 
@@ -165,7 +165,7 @@ TEST_P(SessionState, a_handler_may_use_savepoints) {
         {"SAVEPOINT a", "DELETE FROM jobs", "ROLLBACK TO SAVEPOINT a", "RELEASE SAVEPOINT a"}, "");
 }
 
-class SessionStateOnMysql : public SessionState {};
+using SessionStateOnMysql = SessionState;
 ROWQ_CASES(SessionStateOnMysql, cases_where([](const Case& c) {
                return (c.server == Server::mysql || c.server == Server::mariadb) &&
                       c.strategy == ClaimStrategy::row_lock;
@@ -193,7 +193,7 @@ TEST_P(SessionStateOnMysql, the_role_is_restored) {
     session().run("DROP ROLE " + role);
 }
 
-class SessionStateOnPostgres : public SessionState {};
+using SessionStateOnPostgres = SessionState;
 ROWQ_CASES(SessionStateOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::advisory;
            }));

@@ -13,7 +13,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class SeveralHosts : public QueueTest {};
+using SeveralHosts = QueueTest;
 ROWQ_CASES(SeveralHosts, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
@@ -48,7 +48,7 @@ TEST_P(SeveralHosts, move_all_work_away_from_a_frozen_host) {
     EXPECT_TRUE(eventually([&] { return count("queue = 'scheduled'") > 0; }));
 }
 
-class SeveralHostsWithListen : public QueueTest {};
+using SeveralHostsWithListen = QueueTest;
 ROWQ_CASES(SeveralHostsWithListen, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
@@ -70,7 +70,7 @@ TEST_P(SeveralHostsWithListen, move_the_listener_away_from_a_frozen_host) {
     }
 }
 
-class UnwritableHosts : public QueueTest {};
+using UnwritableHosts = QueueTest;
 ROWQ_CASES(UnwritableHosts, cases_where([](const Case& c) {
                return (c.server == Server::postgres || c.server == Server::mariadb) &&
                       c.strategy == ClaimStrategy::lease;

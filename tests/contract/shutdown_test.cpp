@@ -37,7 +37,7 @@ protected:
     Gate gate;
 };
 
-ROWQ_EVERY_CASE(InterruptedJob);
+ROWQ_CASES(InterruptedJob, cross_section());
 
 TEST_P(InterruptedJob, that_outlasts_the_grace_period_is_released_in_place) {
     expect_released_in_place([&](const std::string&) { gate.wait(); }, 0ms);
@@ -90,7 +90,7 @@ private:
     std::shared_ptr<Recorder> next_;
 };
 
-class Shutdown : public QueueTest {};
+using Shutdown = QueueTest;
 
 ROWQ_CASES(Shutdown, cases_of(Server::postgres));
 

@@ -15,7 +15,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(SqlComments);
+ROWQ_CASES(SqlComments, each_dialect_and_strategy());
 
 TEST_P(SqlComments, may_end_every_fragment) {
     add({.id = 1, .account = "-- # /*"});

@@ -36,7 +36,7 @@ TEST_P(StaleStatistics, are_refreshed_when_a_backlog_arrives) {
     }));
 }
 
-class StaleStatisticsOfLeases : public StaleStatistics {};
+using StaleStatisticsOfLeases = StaleStatistics;
 ROWQ_CASES(StaleStatisticsOfLeases, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

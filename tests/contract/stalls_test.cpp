@@ -9,7 +9,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class StalledKeys : public QueueTest {};
+using StalledKeys = QueueTest;
 
 ROWQ_CASES(StalledKeys, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 

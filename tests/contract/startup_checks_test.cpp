@@ -37,7 +37,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Startup);
+ROWQ_CASES(Startup, cross_section());
 
 TEST_P(Startup, valid_table_reports_an_opened_event) {
     Broker broker = this->broker();
@@ -106,7 +106,7 @@ TEST_P(Startup, all_missing_columns_are_named_with_their_roles) {
     EXPECT_TRUE(says(*error, "jobs")) << error->what();
 }
 
-class StartupWithKeys : public Startup {};
+using StartupWithKeys = Startup;
 
 ROWQ_CASES(StartupWithKeys, cases_of(ClaimStrategy::advisory));
 
@@ -131,7 +131,7 @@ TEST_P(Startup, columns_of_the_wrong_type_are_all_named) {
     EXPECT_TRUE(says(*error, "retry_after")) << error->what();
 }
 
-class StartupOnSqlite : public Startup {};
+using StartupOnSqlite = Startup;
 
 ROWQ_CASES(StartupOnSqlite, cases_of(Server::sqlite));
 
@@ -144,7 +144,7 @@ TEST_P(StartupOnSqlite, a_payload_column_that_turns_text_into_numbers_is_refused
     EXPECT_TRUE(says(*error, "payload")) << error->what();
 }
 
-class StartupOnMysql : public Startup {};
+using StartupOnMysql = Startup;
 
 ROWQ_CASES(StartupOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
@@ -198,7 +198,7 @@ TEST_P(StartupOnMysql, whole_second_timestamps_cause_a_warning) {
     EXPECT_TRUE(warnings(jobs()).empty());
 }
 
-class StartupOnPostgres : public Startup {};
+using StartupOnPostgres = Startup;
 
 ROWQ_CASES(StartupOnPostgres, cases_of(Server::postgres));
 

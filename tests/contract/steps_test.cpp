@@ -78,9 +78,9 @@ private:
     std::string trace_;
     std::map<std::string, int> counts_;
 };
-ROWQ_EVERY_CASE(DurableSteps);
+ROWQ_CASES(DurableSteps, cross_section());
 
-class DurableStepsOnLeases : public DurableSteps {};
+using DurableStepsOnLeases = DurableSteps;
 ROWQ_CASES(DurableStepsOnLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(DurableSteps, do_not_start_after_a_cancel_that_no_poll_has_seen) {
@@ -157,7 +157,7 @@ TEST_P(DurableStepsOnLocks, that_wait_hold_no_lock_and_no_transaction) {
     EXPECT_TRUE(eventually([&] { return rows(holders) == 0; }));
 }
 
-class DurableStepsOnPostgres : public DurableSteps {};
+using DurableStepsOnPostgres = DurableSteps;
 ROWQ_CASES(DurableStepsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));

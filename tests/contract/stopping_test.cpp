@@ -12,9 +12,9 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Stopping : public QueueTest {};
+using Stopping = QueueTest;
 
-ROWQ_EVERY_CASE(Stopping);
+ROWQ_CASES(Stopping, each_dialect_and_strategy());
 
 TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
     insert_range(session(), 1, 10);
@@ -69,7 +69,7 @@ TEST_P(Stopping, finishes_while_the_database_is_blocked) {
     const Broker joined = std::move(broker); // joins the handler before the gate is destroyed
 }
 
-class StoppingClaims : public QueueTest {};
+using StoppingClaims = QueueTest;
 
 ROWQ_CASES(StoppingClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::lease && c.server != Server::sqlite;
@@ -301,7 +301,7 @@ TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
     EXPECT_EQ(count(), 0);
 }
 
-class StoppingLeases : public Stopping {};
+using StoppingLeases = Stopping;
 
 ROWQ_CASES(StoppingLeases, cases_of(ClaimStrategy::lease));
 
@@ -389,7 +389,7 @@ TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 1);
 }
 
-class StoppingDeferredJobs : public QueueTest {};
+using StoppingDeferredJobs = QueueTest;
 
 // The other cases would need one connection per delivery.
 ROWQ_CASES(StoppingDeferredJobs, cases_where([](const Case& c) {

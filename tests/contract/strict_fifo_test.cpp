@@ -158,7 +158,7 @@ TEST_P(StrictFifo, an_undecodable_head_is_not_passed_over) {
     EXPECT_EQ(count(), 2);
 }
 
-class StrictFifoOptions : public StrictFifo {};
+using StrictFifoOptions = StrictFifo;
 ROWQ_CASES(StrictFifoOptions, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

@@ -46,7 +46,7 @@ private:
     }
 };
 
-ROWQ_EVERY_CASE(Times);
+ROWQ_CASES(Times, cross_section());
 
 TEST_P(Times, timestamps_keep_microsecond_precision) {
     using std::chrono::seconds;

@@ -109,7 +109,7 @@ TEST_P(Transactions, a_handler_that_writes_nothing_is_like_any_other) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-class TransactionsOfKeptRows : public Transactions {};
+using TransactionsOfKeptRows = Transactions;
 ROWQ_CASES(TransactionsOfKeptRows, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
@@ -276,7 +276,7 @@ TEST_P(Transactions, a_deadlock_costs_no_attempt) {
     EXPECT_GE(first, 3);
 }
 
-class TransactionsOnServers : public Transactions {};
+using TransactionsOnServers = Transactions;
 ROWQ_CASES(TransactionsOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
@@ -305,7 +305,7 @@ TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) 
     EXPECT_EQ(count("attempt = 2"), 1);
 }
 
-class TransactionsOfLeases : public Transactions {};
+using TransactionsOfLeases = Transactions;
 ROWQ_CASES(TransactionsOfLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(TransactionsOfLeases, lost_lease_rolls_back) {
@@ -343,7 +343,7 @@ TEST_P(TransactionsOfLeases, require_read_committed_on_postgres) {
     EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
 }
 
-class LeasesAtInnodbLevels : public Transactions {};
+using LeasesAtInnodbLevels = Transactions;
 ROWQ_CASES(LeasesAtInnodbLevels, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease &&
                       (c.server == Server::mysql || c.server == Server::mariadb);
@@ -396,7 +396,7 @@ TEST_P(LeasesAtInnodbLevels, serializable_read_of_the_own_row_outlasts_the_lease
     EXPECT_EQ(noted(), 1);
 }
 
-class TransactionsAtLevels : public Transactions {};
+using TransactionsAtLevels = Transactions;
 ROWQ_CASES(TransactionsAtLevels, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
@@ -446,7 +446,7 @@ TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
     EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
 }
 
-class TransactionsOnSqlite : public Transactions {};
+using TransactionsOnSqlite = Transactions;
 ROWQ_CASES(TransactionsOnSqlite, cases_of(Server::sqlite));
 
 TEST_P(TransactionsOnSqlite, stop_cancels_handlers_waiting_for_each_other) {
@@ -551,7 +551,7 @@ TEST_P(TransactionsOnSqlite, other_writers_wait_up_to_the_statement_timeout) {
 
 #if ROWQ_WITH_POSTGRES
 
-class TransactionsOnPostgres : public Transactions {};
+using TransactionsOnPostgres = Transactions;
 
 ROWQ_CASES(TransactionsOnPostgres, cases_of(Server::postgres));
 

@@ -424,7 +424,7 @@ TEST_P(Transitions, of_parents) { every_event_in_every_state({Shape::parent}); }
 TEST_P(Transitions, of_members) { every_event_in_every_state({Shape::member}); }
 TEST_P(Transitions, of_dependents) { every_event_in_every_state({Shape::dependent}); }
 
-class TransitionSequences : public Transitions {};
+using TransitionSequences = Transitions;
 ROWQ_CASES(TransitionSequences, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

@@ -103,7 +103,7 @@ TEST_P(RejectedClaims, do_not_block_a_table_with_nullable_sort_columns) {
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
 }
 
-class RejectedFifoClaims : public RejectedClaims {};
+using RejectedFifoClaims = RejectedClaims;
 
 ROWQ_CASES(RejectedFifoClaims, cases_of(ClaimStrategy::lease));
 
@@ -128,7 +128,7 @@ TEST_P(RejectedFifoClaims, do_not_block_other_fifo_groups) {
     })) << recorder->troubles();
 }
 
-class IgnoredClaimUpdates : public QueueTest {};
+using IgnoredClaimUpdates = QueueTest;
 
 ROWQ_CASES(IgnoredClaimUpdates, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -155,7 +155,7 @@ TEST_P(IgnoredClaimUpdates, do_not_block_other_jobs) {
     }
 }
 
-class SkippedAdvisoryUpdates : public QueueTest {};
+using SkippedAdvisoryUpdates = QueueTest;
 
 ROWQ_CASES(SkippedAdvisoryUpdates, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory &&

@@ -148,7 +148,7 @@ protected:
     std::optional<Publisher<std::string>> publisher;
 };
 
-ROWQ_EVERY_CASE(UniqueJobs);
+ROWQ_CASES(UniqueJobs, each_dialect_and_strategy());
 
 TEST_P(UniqueJobs, policies_apply_to_a_waiting_job) {
     const auto first = push("a");
@@ -380,10 +380,8 @@ TEST_P(UniqueJobs, a_redriven_job_waits_for_the_job_that_has_taken_its_key) {
     EXPECT_EQ(drain(jobs()), (Texts{"b", "a"}));
 }
 
-class UniqueJobsInOrder : public UniqueJobs {};
-ROWQ_CASES(UniqueJobsInOrder, cases_where([](const Case& c) {
-               return c.strategy != ClaimStrategy::advisory;
-           }));
+using UniqueJobsInOrder = UniqueJobs;
+ROWQ_CASES(UniqueJobsInOrder, without_advisory(cross_section()));
 
 TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_it_waits_for) {
     require_account(database());
@@ -453,7 +451,7 @@ TEST_P(UniqueJobsInOrder, a_job_that_waits_for_a_later_one_is_no_head) {
     EXPECT_EQ(drain(jobs().order(Ordering::queue)), (Texts{"2", "1"}));
 }
 
-class UniqueKeys : public UniqueJobs {};
+using UniqueKeys = UniqueJobs;
 ROWQ_CASES(UniqueKeys, cases_of(ClaimStrategy::lease));
 
 TEST_P(UniqueKeys, sixty_four_concurrent_pushes_leave_one_job) {
@@ -676,7 +674,7 @@ TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
     EXPECT_EQ(session().column("SELECT payload FROM events"), Texts{"[3]"});
 }
 
-class UniqueKeysOnPostgres : public UniqueJobs {};
+using UniqueKeysOnPostgres = UniqueJobs;
 ROWQ_CASES(UniqueKeysOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));

@@ -49,8 +49,8 @@ protected:
 };
 ROWQ_CASES(TableVersions, cases_of(ClaimStrategy::lease));
 
-class DefaultOrder : public QueueTest {};
-ROWQ_EVERY_CASE(DefaultOrder);
+using DefaultOrder = QueueTest;
+ROWQ_CASES(DefaultOrder, each_strategy());
 
 TEST_P(DefaultOrder, a_limit_of_four_per_tenant_runs_four_jobs_at_a_time) {
     Gate gate;

@@ -20,7 +20,7 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(WakeUps);
+ROWQ_CASES(WakeUps, cross_section());
 
 TEST_P(WakeUps, a_push_in_the_process_starts_its_row) {
     Broker broker = this->broker();
@@ -116,7 +116,7 @@ TEST_P(WakeUps, polling_finds_jobs_without_a_notification) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
-class WakeUpsOfKeys : public WakeUps {};
+using WakeUpsOfKeys = WakeUps;
 
 ROWQ_CASES(WakeUpsOfKeys, cases_of(ClaimStrategy::advisory));
 
@@ -136,7 +136,7 @@ TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
-class FewConnections : public QueueTest {};
+using FewConnections = QueueTest;
 
 ROWQ_CASES(FewConnections, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
@@ -154,7 +154,7 @@ TEST_P(FewConnections, freed_connection_wakes_a_waiting_subscription) {
         << count() << " rows are left " << recorder->troubles();
 }
 
-class WakeUpsAtTheStart : public QueueTest {};
+using WakeUpsAtTheStart = QueueTest;
 
 ROWQ_CASES(WakeUpsAtTheStart, cases_of(Server::sqlite));
 
@@ -187,7 +187,7 @@ TEST_P(WakeUpsAtTheStart, respect_the_worker_limit) {
     EXPECT_FALSE(side_by_side);
 }
 
-class WakeUpsByLease : public WakeUps {};
+using WakeUpsByLease = WakeUps;
 
 ROWQ_CASES(WakeUpsByLease, cases_of(ClaimStrategy::lease));
 

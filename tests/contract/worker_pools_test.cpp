@@ -45,9 +45,9 @@ protected:
 private:
     long long last_id_ = 0;
 };
-class WorkerPoolRules : public WorkerPools {};
+using WorkerPoolRules = WorkerPools;
 
-ROWQ_EVERY_CASE(WorkerPools);
+ROWQ_CASES(WorkerPools, each_strategy());
 ROWQ_CASES(WorkerPoolRules, cases_where([](const Case& c) {
                return c.strategy == (c.server == Server::sqlite ? ClaimStrategy::lease
                                                                 : ClaimStrategy::row_lock) &&

@@ -78,10 +78,10 @@ protected:
     std::optional<AnyTable> table;
     std::optional<Broker> operators, workers;
 };
-ROWQ_EVERY_CASE(WorkflowOperating);
+ROWQ_CASES(WorkflowOperating, cross_section());
 
 // For what does not depend on the claim strategy.
-class WorkflowDiagnosis : public WorkflowOperating {};
+using WorkflowDiagnosis = WorkflowOperating;
 ROWQ_CASES(WorkflowDiagnosis, cases_of(ClaimStrategy::lease));
 
 TEST_P(WorkflowOperating, no_action_runs_a_waiting_job_early) {

@@ -170,11 +170,11 @@ private:
 };
 ROWQ_CASES(WorkflowSafeguards, cases_of(ClaimStrategy::lease));
 
-class WorkflowClaimSafeguards : public WorkflowSafeguards {};
+using WorkflowClaimSafeguards = WorkflowSafeguards;
 ROWQ_EVERY_CASE(WorkflowClaimSafeguards);
 
 // SQLite has one writer at a time, and so needs no row locks.
-class WorkflowLocks : public WorkflowSafeguards {};
+using WorkflowLocks = WorkflowSafeguards;
 ROWQ_CASES(WorkflowLocks, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

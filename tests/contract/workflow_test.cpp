@@ -9,11 +9,11 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Workflows : public WorkflowFixture {};
-ROWQ_EVERY_CASE(Workflows);
+using Workflows = WorkflowFixture;
+ROWQ_CASES(Workflows, cross_section());
 
 // For what does not depend on how jobs are claimed.
-class WorkflowsOnLeases : public Workflows {};
+using WorkflowsOnLeases = Workflows;
 ROWQ_CASES(WorkflowsOnLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(Workflows, a_result_commits_with_the_ack_and_tells_every_other_end) {
@@ -600,7 +600,7 @@ protected:
         session().run("DELETE FROM rowq_wakeups");
     }
 };
-ROWQ_EVERY_CASE(Expiry);
+ROWQ_CASES(Expiry, cross_section());
 
 TEST_P(Expiry, is_checked_before_the_start_and_lifted_by_a_redrive) {
     const auto id =
@@ -692,7 +692,7 @@ TEST_P(Expiry, of_a_kind_counts_from_the_due_time) {
     for (const auto& result : results_of(others)) EXPECT_EQ(result.state, done);
 }
 
-class WorkflowsOnServers : public Workflows {};
+using WorkflowsOnServers = Workflows;
 ROWQ_CASES(WorkflowsOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

@@ -46,7 +46,7 @@ TEST_P(WrongClocks, are_rejected_when_using_the_host_clock) {
         EXPECT_FALSE(launch({{"skew_s", skew}})->ends_well()) << skew;
 }
 
-class WrongClocksOfLeases : public WrongClocks {};
+using WrongClocksOfLeases = WrongClocks;
 
 ROWQ_CASES(WrongClocksOfLeases, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

@@ -74,7 +74,7 @@ TEST_P(Crashes, in_the_middle_of_the_work_lose_and_repeat_nothing) {
     EXPECT_EQ(history().count("error"), 0U) << history().all("error")[0].rest;
 }
 
-class CrashesWithKeys : public Crashes {};
+using CrashesWithKeys = Crashes;
 
 ROWQ_CASES(CrashesWithKeys, cases_of(ClaimStrategy::advisory));
 
@@ -92,7 +92,7 @@ TEST_P(CrashesWithKeys, never_leave_a_key_blocked) {
     EXPECT_EQ(history.group_problems(false), "");
 }
 
-class CrashesThatSpendAnAttempt : public Crashes {};
+using CrashesThatSpendAnAttempt = Crashes;
 
 ROWQ_CASES(CrashesThatSpendAnAttempt, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
@@ -146,7 +146,7 @@ TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_its_batch) {
     EXPECT_EQ(history().all("start", "7").size(), 4U);
 }
 
-class CrashesWithLeases : public Crashes {};
+using CrashesWithLeases = Crashes;
 
 ROWQ_CASES(CrashesWithLeases, cases_of(ClaimStrategy::lease));
 
@@ -223,7 +223,7 @@ TEST_P(CrashesWithLeases, suspended_worker_loses_its_fifo_group) {
     EXPECT_EQ(history.group_problems(true), "");
 }
 
-class CrashesWithoutLeases : public Crashes {};
+using CrashesWithoutLeases = Crashes;
 
 ROWQ_CASES(CrashesWithoutLeases, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::lease;

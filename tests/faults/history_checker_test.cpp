@@ -28,7 +28,7 @@ TEST_P(PlantedFaults, ignoring_fifo_order_is_detected) {
     EXPECT_NE(history().group_problems(true), "");
 }
 
-class PlantedRenewals : public PlantedFaults {};
+using PlantedRenewals = PlantedFaults;
 
 // This bug cannot be planted on MySQL or MariaDB, where rowq checks the lease tokens itself before
 // it runs a custom renewal.

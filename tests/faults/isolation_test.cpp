@@ -75,7 +75,7 @@ TEST_P(IsolationLevels, let_others_claim_and_publish_while_handlers_run) {
     }
 }
 
-class IsolationOfTheUser : public IsolationLevels {};
+using IsolationOfTheUser = IsolationLevels;
 
 ROWQ_CASES(IsolationOfTheUser, cases_of(Server::postgres));
 

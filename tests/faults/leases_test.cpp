@@ -79,7 +79,7 @@ TEST_P(LeasesOfAProcess, are_renewed_after_another_lease_is_lost) {
     expect_all_finished();
 }
 
-class LeasesBesideAnAck : public LeasesOfAProcess {};
+using LeasesBesideAnAck = LeasesOfAProcess;
 
 ROWQ_CASES(LeasesBesideAnAck, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -104,7 +104,7 @@ TEST_P(LeasesBesideAnAck, are_renewed_while_an_ack_is_blocked) {
 }
 
 // A worker keeps a lease that it cannot renew because the row is locked, but only while it runs.
-class GuardedLease : public FaultTest {};
+using GuardedLease = FaultTest;
 
 ROWQ_CASES(GuardedLease, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
@@ -198,7 +198,7 @@ TEST_P(VanishedWorker, loses_a_job_whose_large_payload_it_was_receiving) {
 }
 
 // PostgreSQL renews leases in one round trip.
-class VanishedWorkerOnMysql : public VanishedWorker {};
+using VanishedWorkerOnMysql = VanishedWorker;
 
 ROWQ_CASES(VanishedWorkerOnMysql, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease &&

@@ -77,7 +77,7 @@ private:
 ROWQ_EVERY_CASE(LimitFaults);
 
 // A process that is frozen while it writes blocks a SQLite database, with or without limits.
-class LimitFreezes : public LimitFaults {};
+using LimitFreezes = LimitFaults;
 ROWQ_CASES(LimitFreezes, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 
 TEST_P(LimitFaults, kills_never_exceed_a_concurrency_limit) {

@@ -10,11 +10,11 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Outages : public FaultTest {};
+using Outages = FaultTest;
 
 ROWQ_CASES(Outages, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 
-class OutagesWithLeases : public Outages {};
+using OutagesWithLeases = Outages;
 
 ROWQ_CASES(OutagesWithLeases, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;

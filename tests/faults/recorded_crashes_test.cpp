@@ -6,7 +6,7 @@
 
 namespace rowq::test { namespace {
 
-class RecordedCrashes : public FaultTest {};
+using RecordedCrashes = FaultTest;
 ROWQ_CASES(RecordedCrashes, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));

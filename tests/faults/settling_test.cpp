@@ -85,7 +85,7 @@ TEST_P(CrashesWhileSettling, before_the_commit_run_the_rows_again) {
     EXPECT_EQ(history().count("start"), 2U * rows);
 }
 
-class CrashesBehindARelay : public CrashesWhileSettling {};
+using CrashesBehindARelay = CrashesWhileSettling;
 
 ROWQ_CASES(CrashesBehindARelay, cases_of(Server::postgres));
 

@@ -47,7 +47,7 @@ TEST_P(Sharing, processes_that_drain_end_when_the_last_row_is_finished) {
     EXPECT_EQ(history().problems(500), "");
 }
 
-class SharingOfKeys : public Sharing {};
+using SharingOfKeys = Sharing;
 
 ROWQ_CASES(SharingOfKeys, cases_of(ClaimStrategy::advisory));
 
@@ -67,7 +67,7 @@ TEST_P(SharingOfKeys, rows_of_a_key_never_run_together) {
     EXPECT_EQ(first_error(), "");
 }
 
-class SharingOfAFile : public Sharing {};
+using SharingOfAFile = Sharing;
 
 ROWQ_CASES(SharingOfAFile, cases_of(Server::sqlite));
 

@@ -60,7 +60,7 @@ TEST_P(StalledCommits, are_forgotten_when_another_server_answers) {
     EXPECT_TRUE(eventually([&] { return !fail_to_push(publisher, 1); }));
 }
 
-class StalledWorkers : public StalledCommits {};
+using StalledWorkers = StalledCommits;
 
 ROWQ_CASES(StalledWorkers, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 
@@ -88,7 +88,7 @@ TEST_P(StalledWorkers, keep_few_sessions_and_finish_their_jobs_afterwards) {
         eventually([&] { return recorder->has_said(Event::Kind::reconnected, "new writes"); }));
 }
 
-class StalledCommitsOnPostgres : public StalledCommits {};
+using StalledCommitsOnPostgres = StalledCommits;
 
 ROWQ_CASES(StalledCommitsOnPostgres, (std::vector<Case>{{Server::postgres, ClaimStrategy::lease}}));
 
@@ -141,7 +141,7 @@ TEST_P(StalledCommitsOnPostgres, of_a_renewal_do_not_cost_the_job_its_ack) {
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U) << recorder->troubles();
 }
 
-class AbandonedStatements : public FaultTest {};
+using AbandonedStatements = FaultTest;
 
 ROWQ_CASES(AbandonedStatements, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;

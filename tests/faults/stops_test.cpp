@@ -5,7 +5,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Stops : public FaultTest {};
+using Stops = FaultTest;
 
 ROWQ_EVERY_CASE(Stops);
 

@@ -229,7 +229,7 @@ TEST_P(Torture, leaves_referenced_jobs_in_order) {
     check();
 }
 
-class TortureOfOneGroup : public Torture {};
+using TortureOfOneGroup = Torture;
 
 ROWQ_CASES(TortureOfOneGroup, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;

@@ -32,6 +32,32 @@ std::vector<Case> cases_where(const std::function<bool(const Case&)>& wanted) {
     return cases;
 }
 
+std::vector<Case> each_dialect_and_strategy() {
+    return cases_where([](const Case& c) {
+        return c.server != (c.strategy == ClaimStrategy::lease ? Server::mariadb : Server::mysql);
+    });
+}
+
+std::vector<Case> cross_section() {
+    return cases_where([](const Case& c) {
+        if (c.strategy == ClaimStrategy::row_lock) return c.server == Server::mariadb;
+        if (c.strategy == ClaimStrategy::advisory) return c.server == Server::postgres;
+        return c.server != Server::mariadb;
+    });
+}
+
+std::vector<Case> each_strategy() {
+    return cases_where([](const Case& c) {
+        const bool advisory = c.strategy == ClaimStrategy::advisory;
+        return c.server == (advisory ? Server::sqlite : Server::postgres);
+    });
+}
+
+std::vector<Case> without_advisory(std::vector<Case> cases) {
+    std::erase_if(cases, [](const Case& c) { return c.strategy == ClaimStrategy::advisory; });
+    return cases;
+}
+
 std::vector<Case> cases_of(Server server) {
     return cases_where([&](const Case& c) { return c.server == server; });
 }

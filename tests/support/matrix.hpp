@@ -32,7 +32,18 @@ struct Case {
 std::ostream& operator<<(std::ostream& out, const Case& c);
 [[nodiscard]] std::string name_of(const testing::TestParamInfo<Case>& info);
 
+// The sets of cells in which a suite can run. "Choosing cells" in CONTRIBUTING.md has the rule.
+
+// All twelve cells.
 [[nodiscard]] std::vector<Case> every_case();
+// Nine cells. MySQL and MariaDB share a dialect, so only one of them runs each strategy.
+[[nodiscard]] std::vector<Case> each_dialect_and_strategy();
+// Five cells, which include each database and each strategy, and leases in each dialect.
+[[nodiscard]] std::vector<Case> cross_section();
+// Three cells, one for each strategy.
+[[nodiscard]] std::vector<Case> each_strategy();
+// For suites that use FIFO groups, which advisory locks do not support.
+[[nodiscard]] std::vector<Case> without_advisory(std::vector<Case> cases);
 [[nodiscard]] std::vector<Case> cases_where(const std::function<bool(const Case&)>& wanted);
 [[nodiscard]] std::vector<Case> cases_of(Server server);
 [[nodiscard]] std::vector<Case> cases_of(ClaimStrategy strategy);

@@ -29,7 +29,7 @@ foreach(source ${compile_fail})
 endforeach()
 
 list(FILTER headers EXCLUDE REGEX "/native/")   # each needs its client library; the tests use them all
-list(FILTER headers EXCLUDE REGEX "/opentelemetry\\.hpp$")   # see `make test-opentelemetry`
+list(FILTER headers EXCLUDE REGEX "/opentelemetry\\.hpp$")   # see `tools/stages test-opentelemetry`
 set(units "")
 foreach(header ${headers})
     cmake_path(RELATIVE_PATH header BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/include OUTPUT_VARIABLE name)

@@ -128,12 +128,12 @@ if(TARGET rowq_cli)
         COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
 endif()
 
-# What `make check-asan` and `make check-tsan` build and run. Their -slow stages cover the rest.
+# What the stages check-asan and check-tsan build and run. Their -slow stages cover the rest.
 add_custom_target(core_tests)
 add_dependencies(core_tests rowq_contract_core rowq_faults)
 set_property(TEST contract.rowq_contract_core faults.rowq_faults APPEND PROPERTY LABELS core)
 
-# Built only by `make soak`.
+# Built only by `tools/stages soak`.
 file(GLOB soak CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/soak/*.cpp)
 add_executable(rowq_soak EXCLUDE_FROM_ALL ${soak})
 rowq_target(rowq_soak)
@@ -154,7 +154,7 @@ target_link_libraries(rowq_opentelemetry PRIVATE rowq_test_support GTest::gtest_
 set_target_properties(rowq_opentelemetry PROPERTIES
     UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
-# Built only by `make test-clusters`.
+# Built only by `tools/stages test-clusters`.
 file(GLOB clusters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/clusters/*.cpp)
 add_executable(rowq_clusters EXCLUDE_FROM_ALL ${clusters})
 rowq_target(rowq_clusters)

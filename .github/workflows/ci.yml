@@ -1,4 +1,4 @@
-# Runs the stages in .ci/stages, clang-tidy and `make docs` for each change, and the slow targets once a week.
+# Runs the stages of .ci/run, clang-tidy and `make docs` for each change, and the slow stages once a week.
 name: CI
 
 on:
@@ -20,27 +20,27 @@ jobs:
   stages:
     runs-on: ubuntu-24.04
     outputs:
-      targets: ${{ steps.list.outputs.targets }}
+      stages: ${{ steps.list.outputs.stages }}
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - id: list
         run: |
-          mapfile -t targets < <(grep -v '^#' .ci/stages)
-          targets+=(check-tidy docs)
-          case $GITHUB_EVENT_NAME in schedule | workflow_dispatch) targets+=(test-package test-rest) ;; esac
-          echo "targets=$(jq -cn '$ARGS.positional' --args "${targets[@]}")" >>"$GITHUB_OUTPUT"
+          names=(ci check-tidy docs)
+          case $GITHUB_EVENT_NAME in schedule | workflow_dispatch) names=(all test-package) ;; esac
+          mapfile -t stages < <(tools/stages --list "${names[@]}")
+          echo "stages=$(jq -cn '$ARGS.positional' --args "${stages[@]}")" >>"$GITHUB_OUTPUT"
 
-  make:
+  run:
     needs: stages
-    name: make ${{ matrix.target }}
+    name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.target == 'test-rest' && 300 || 60 }}
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        target: ${{ fromJSON(needs.stages.outputs.targets) }}
+        stage: ${{ fromJSON(needs.stages.outputs.stages) }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -56,21 +56,21 @@ jobs:
       - name: Reduce address space randomization
         run: sudo sysctl -w vm.mmap_rnd_bits=28
 
-      # The targets install their own packages. --init reaps the processes that the tests kill.
-      - name: Run the target on Debian 12
+      # The stages install their own packages. --init reaps the processes that the tests kill.
+      - name: Run the stage on Debian 12
         env:
-          TARGET: ${{ matrix.target }}
+          STAGE: ${{ matrix.stage }}
         run: |
           docker run --rm --init --tmpfs /dev/shm:exec,size=6g --volume "$PWD:/rowq" --workdir /rowq \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
-            --env TARGET --env ROWQ_REQUIRE=all --env ROWQ_WERROR=ON debian:12 sh -ec '
+            --env STAGE --env ROWQ_REQUIRE=all --env ROWQ_WERROR=ON debian:12 sh -ec '
               apt-get -qq update
-              apt-get -qq install -y --no-install-recommends git make >/dev/null
+              apt-get -qq install -y --no-install-recommends git make python3 >/dev/null
               git config --global --add safe.directory /rowq
-              make "$TARGET"'
+              tools/stages "$STAGE"'
 
       - name: Keep the documentation site
-        if: matrix.target == 'docs'
+        if: matrix.stage == 'docs'
         uses: actions/upload-artifact@v4
         with:
           name: site

@@ -73,14 +73,14 @@ jobs:
           init-shell: none
 
       # The tests mount file systems, which needs --privileged.
-      - name: Run make test-dist on Debian 12
+      - name: Run tools/stages test-dist on Debian 12
         run: |
           docker run --rm --init --privileged --volume "$PWD:/rowq" --workdir /rowq \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" debian:12 sh -ec '
               apt-get -qq update
-              apt-get -qq install -y --no-install-recommends git make >/dev/null
+              apt-get -qq install -y --no-install-recommends git make python3 >/dev/null
               git config --global --add safe.directory /rowq
-              make test-dist'
+              tools/stages test-dist'
 
       - name: Run the image with Docker
         run: |

@@ -1,5 +1,5 @@
 // Connection URLs with several hosts, and commits whose replies are lost. Here the hosts are relays
-// to one server; `make test-clusters` uses real clusters.
+// to one server; `tools/stages test-clusters` uses real clusters.
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

@@ -176,7 +176,7 @@ private:
 
 ROWQ_EVERY_CASE(StallTorture);
 
-// Runs one round per database and strategy by default, and as many as fit with `make torture`.
+// Runs one round per database and strategy by default, and as many as fit with `tools/stages torture`.
 TEST_P(StallTorture, every_job_succeeds_once) {
     order_by_account(database());
     const auto end = std::chrono::steady_clock::now() + torture();

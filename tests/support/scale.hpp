@@ -21,7 +21,7 @@ inline constexpr std::chrono::seconds soon{slowdown == 1 ? 30 : 90};
 // Short enough to expire during a test, but long enough to be renewed on a busy machine.
 inline constexpr std::chrono::milliseconds short_lease{slowdown == 1 ? 2'000 : 5'000};
 
-// The duration of each torture test, as set by `make torture`. Zero selects the short default.
+// The duration of each torture test, as set by `tools/stages torture`. Zero selects the short default.
 [[nodiscard]] inline std::chrono::seconds torture() {
     const char* const seconds = std::getenv("ROWQ_TORTURE");
     return std::chrono::seconds(seconds != nullptr ? std::atoi(seconds) : 0);

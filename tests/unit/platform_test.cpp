@@ -1,4 +1,4 @@
-// Tests what both variants of src/foundation/platform promise. `make test-posix` runs the second.
+// Tests what both variants of src/foundation/platform promise. `tools/stages test-posix` runs the second.
 #include "foundation/platform/files.hpp"
 #include "foundation/platform/memory.hpp"
 #include "foundation/platform/pollable_flag.hpp"

@@ -47,7 +47,7 @@ class Stages(unittest.TestCase):
     def test_repeats_the_stages_whose_inputs_changed(self):
         self.write("new.cpp", "1")
         self.expect("code pages")
-        self.write("docs/page.md", "")
+        self.write("README.md", "")
         self.expect("pages")
         self.write("new.cpp", "2")
         self.expect("code pages")

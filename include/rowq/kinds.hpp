@@ -90,7 +90,7 @@ private:
             "a kind's handler takes one job; a subscription's batch handler can read Delivery::kind()");
         Kind kind;
         if constexpr (!detail::takes_batch<F>() && detail::check_handler<Table<void>, F>()) {
-            const auto shared = std::make_shared<F>(std::move(handler));
+            const auto shared = detail::SharedHandler<F>(std::move(handler));
             kinds_.emplace_back(kind, [shared, codec = std::move(codec)](const AnyTable& table) {
                 return detail::single_handler(
                     shared, detail::make_decoder<detail::JobTypeOf<F>>(table, codec));

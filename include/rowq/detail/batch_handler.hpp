@@ -105,27 +105,27 @@ template <class F, class Decode>
     using T = std::remove_const_t<ElementOf<F>>;
     Handler erased;
     erased.writes = takes_batch_tx<F>;
-    erased.call_batch =
-        [shared = std::make_shared<F>(std::move(handler)), decode = std::move(decode)](
-            std::vector<Delivery>& deliveries, const Handler::OnDecodeError& on_decode_error,
-            const Handler::OpenTransaction& open_transaction) {
-            std::vector<T> rows;
-            rows.reserve(deliveries.size());
-            for (auto& delivery : deliveries) {
-                if (!delivery) continue; // on_decode_error has taken it too
-                try {
-                    rows.push_back(decode(Access::state(delivery).content));
-                } catch (const Undecodable& error) {
-                    on_decode_error(std::move(delivery), error);
-                }
+    erased.call_batch = [shared = SharedHandler<F>(std::move(handler)), decode = std::move(decode)](
+                            std::vector<Delivery>& deliveries,
+                            const Handler::OnDecodeError& on_decode_error,
+                            const Handler::OpenTransaction& open_transaction) {
+        std::vector<T> rows;
+        rows.reserve(deliveries.size());
+        for (auto& delivery : deliveries) {
+            if (!delivery) continue; // on_decode_error has taken it too
+            try {
+                rows.push_back(decode(Access::state(delivery).content));
+            } catch (const Undecodable& error) {
+                on_decode_error(std::move(delivery), error);
             }
-            std::erase_if(deliveries, [](const Delivery& delivery) { return !delivery; });
-            if (rows.empty()) return std::vector<Outcome>();
-            auto tx = Access::make<Tx>(takes_batch_tx<F> ? open_transaction() : nullptr);
-            auto outcomes = call_batch_handler<F, T>(*shared, rows, deliveries, tx);
-            if constexpr (takes_batch_tx<F>) check_not_moved(tx);
-            return outcomes;
-        };
+        }
+        std::erase_if(deliveries, [](const Delivery& delivery) { return !delivery; });
+        if (rows.empty()) return std::vector<Outcome>();
+        auto tx = Access::make<Tx>(takes_batch_tx<F> ? open_transaction() : nullptr);
+        auto outcomes = call_batch_handler<F, T>(*shared, rows, deliveries, tx);
+        if constexpr (takes_batch_tx<F>) check_not_moved(tx);
+        return outcomes;
+    };
     return erased;
 }
 
@@ -141,7 +141,7 @@ template <class C, class TableType, class F>
             return batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec)));
     } else if constexpr (check_handler<Checked, F>()) {
         return single_handler(
-            std::make_shared<F>(std::move(handler)),
+            SharedHandler<F>(std::move(handler)),
             make_decoder<JobTypeOf<F>>(table, std::move(codec)));
     }
     return {}; // a static_assert has rejected the handler

@@ -180,12 +180,29 @@ template <class TableType, class F>
     return false;
 }
 
+// Shares the user's handler, which may be move-only. A std::shared_ptr<F> would do the same, but it
+// makes the compiler instantiate about 60 functions for each lambda.
+template <class F>
+class SharedHandler {
+public:
+    explicit SharedHandler(F&& handler)
+        : handler_(static_cast<void*>(new F(std::move(handler))), &destroy) {}
+
+    [[nodiscard]] F& operator*() const noexcept { return *static_cast<F*>(handler_.get()); }
+
+private:
+    static void destroy(void* handler) noexcept {
+        std::default_delete<F>()(static_cast<F*>(handler));
+    }
+
+    std::shared_ptr<void> handler_;
+};
+
 // Wraps the user's handler in a type-erased Handler. `decode` comes from make_decoder().
 template <class F, class Decode>
-[[nodiscard]] Handler single_handler(std::shared_ptr<F> handler, Decode decode) {
+[[nodiscard]] Handler single_handler(SharedHandler<F> handler, Decode decode) {
     Handler erased;
     erased.writes = takes_tx<F>;
-    // The handler is shared because it may be move-only.
     erased.call = [shared = std::move(handler), decode = std::move(decode)](Delivery& delivery) {
         auto job = decode(Access::state(delivery).content);
         return call(*shared, delivery, job);

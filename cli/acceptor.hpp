@@ -3,6 +3,7 @@
 
 #include "foundation/platform/pollable_flag.hpp"
 #include "foundation/platform/sockets.hpp"
+#include "foundation/platform/threads.hpp"
 
 #include <cerrno>
 #include <chrono>
@@ -20,7 +21,8 @@ class Acceptor {
 public:
     struct Client {
         std::weak_ptr<Connection> connection; // is destroyed as soon as it has been served
-        std::future<void> served; // its destructor waits; an exception concerns only the client
+        std::future<void> served;             // an exception concerns only the client
+        std::jthread thread;
     };
     using Clients = std::list<Client>;
     // Runs on the accepting thread. Returns null to refuse a socket, and may evict other clients.
@@ -32,7 +34,8 @@ public:
         : listener_(listener),
           admit_(std::move(admit)),
           serve_(std::move(serve)),
-          thread_([this](const std::stop_token& stop) { run(stop); }) {}
+          thread_(platform::start_thread(
+              "rowq-acceptor", [this](const std::stop_token& stop) { run(stop); })) {}
     // Interrupts all connections, and waits for their threads.
     ~Acceptor() {
         thread_.request_stop();
@@ -65,12 +68,14 @@ private:
     bool accept_one(Clients& clients) noexcept try {
         auto accepted = platform::accept_connection(listener_);
         if (!accepted) return errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
-        const auto serve_and_close = [this](std::shared_ptr<Connection>&& own) {
-            serve_(std::exchange(own, nullptr));
-        };
-        if (const auto admitted = admit_(std::move(accepted), clients))
-            clients.push_back(
-                {admitted, std::async(std::launch::async, serve_and_close, admitted)});
+        const auto admitted = admit_(std::move(accepted), clients);
+        if (!admitted) return true;
+        std::packaged_task<void()> serve_and_close(
+            [this, own = admitted]() mutable { serve_(std::exchange(own, nullptr)); });
+        auto served = serve_and_close.get_future();
+        clients.push_back(
+            {admitted, std::move(served),
+             platform::start_thread("rowq-client", std::move(serve_and_close))});
         return true;
     } catch (const std::exception&) {
         return false;

@@ -1,5 +1,7 @@
 #include "standard_streams.hpp"
 
+#include "foundation/platform/threads.hpp"
+
 #include <rowq/clock.hpp>
 
 #include <poll.h>
@@ -101,7 +103,7 @@ public:
         interrupt.sa_handler = [](int) {};
         sigaction(wake_signal, &interrupt, nullptr);
         const auto awaited = mask_signals(SIG_BLOCK, {SIGINT, SIGTERM, wake_signal});
-        thread_ = std::thread([this, awaited] { run(awaited); });
+        thread_ = platform::start_thread("rowq-signals", [this, awaited] { run(awaited); });
         mask_signals(SIG_UNBLOCK, {wake_signal});
     }
     ~StopSignalThread() {
@@ -137,7 +139,7 @@ private:
     }
 
     std::atomic<bool> exiting_ = false;
-    std::thread thread_;
+    std::jthread thread_;
 };
 
 } // namespace

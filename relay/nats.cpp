@@ -1,5 +1,6 @@
 // Publishes to NATS JetStream. Each message is a request, which its stream answers once it is stored.
 #include "address.hpp"
+#include "foundation/platform/threads.hpp"
 
 #include <rowq/certificates.hpp>
 #include <rowq/text.hpp>
@@ -123,7 +124,7 @@ NatsConnection open_connection(NatsOptions options, std::chrono::milliseconds ti
         return create<NatsConnection>(natsConnection_Connect, owned.get());
     });
     auto connection = open.get_future();
-    std::thread thread(std::move(open));
+    auto thread = platform::start_thread("rowq-nats", std::move(open));
     if (connection.wait_for(2 * timeout) == std::future_status::timeout) {
         thread.detach();
         throw std::runtime_error("the handshake timed out");

@@ -1,5 +1,6 @@
 #include "exec/output_relay.hpp"
 
+#include "foundation/platform/threads.hpp"
 #include "standard_streams.hpp"
 
 #include <poll.h>
@@ -113,7 +114,9 @@ OutputRelay::OutputRelay(Options options) : state_(std::make_shared<State>()) {
     // NOLINTNEXTLINE(cppcoreguidelines-prefer-member-initializer): needs the pipe above
     input_ = std::move(write_end);
     platform::set_nonblocking(state_->pipe.get());
-    std::thread([state = state_] { state->copy_until_closed(); }).detach();
+    platform::start_thread("rowq-output", [state = state_] {
+        state->copy_until_closed();
+    }).detach();
 }
 
 OutputRelay::~OutputRelay() {
@@ -141,7 +144,7 @@ OutputRelay::Result OutputRelay::finish(const std::function<bool()>& give_up) {
     std::packaged_task<Status()> write([state = state_, rest] { return state->pass_on(rest); });
     auto written = write.get_future();
     try {
-        std::thread(std::move(write)).detach();
+        platform::start_thread("rowq-output", std::move(write)).detach();
     } catch (const std::system_error&) {
         return result; // the job's log has the line
     }

@@ -2,6 +2,7 @@
 #include "exec/watchdog.hpp"
 
 #include "exec/kill_session.hpp"
+#include "foundation/platform/threads.hpp"
 
 #include <poll.h>
 #include <sys/wait.h>
@@ -67,12 +68,13 @@ void Watchdog::unregister(pid_t session) const noexcept {
 // The write end of a pipe is never readable, so it reports an event only when its reader has died.
 // macOS would not report that to a poll() that asks for no event.
 WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action) {
-    thread_ = std::thread([this, pipe = watchdog.pipe(), on_death = std::move(action)] {
-        std::array<pollfd, 2> events{{{pipe, POLLIN, 0}, {stopped_.descriptor(), POLLIN, 0}}};
-        while (poll(events.data(), events.size(), -1) < 0 && errno == EINTR) {
-        }
-        if (events[0].revents != 0) on_death();
-    });
+    thread_ = platform::start_thread(
+        "rowq-watchdog", [this, pipe = watchdog.pipe(), on_death = std::move(action)] {
+            std::array<pollfd, 2> events{{{pipe, POLLIN, 0}, {stopped_.descriptor(), POLLIN, 0}}};
+            while (poll(events.data(), events.size(), -1) < 0 && errno == EINTR) {
+            }
+            if (events[0].revents != 0) on_death();
+        });
 }
 
 WatchdogMonitor::~WatchdogMonitor() {

@@ -45,7 +45,7 @@ public:
 
 private:
     platform::PollableFlag stopped_;
-    std::thread thread_;
+    std::jthread thread_;
 };
 
 } // namespace rowq::cli

@@ -1,5 +1,6 @@
 #include "post/reachability.hpp"
 
+#include "foundation/platform/threads.hpp"
 #include "post/response_rules.hpp"
 
 #include <algorithm>
@@ -23,7 +24,8 @@ bool Reachability::connection_failed(const std::string& error) {
     const std::lock_guard lock(mutex_);
     if (!problem_.empty()) return false;
     if (!prober_.joinable())
-        prober_ = std::jthread([this](const std::stop_token& stop) { probe_during_outages(stop); });
+        prober_ = platform::start_thread(
+            "rowq-prober", [this](const std::stop_token& stop) { probe_during_outages(stop); });
     outage_start_ = std::chrono::steady_clock::now();
     set_problem(error);
     changed_.notify_one();

@@ -42,9 +42,7 @@ int main() {
     const rowq::WorkflowClient client{broker, jobs};
     client.send_event("approved:train", "ada");
     // end: approve
-    broker.wait_until_quiet();
     broker.advance(73h);
-    broker.wait_until_quiet();
 
     support::expect(
         client.result(train).get() == "receipt for train, approved by ada", "one is paid");

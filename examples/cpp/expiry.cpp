@@ -18,7 +18,7 @@ int main() {
     const auto code = messages.push("your login code is 1234", {.expires = 10min});
     messages.push("your invoice is ready", {.expires = 24h});
 
-    broker.advance(2h); // the workers are down for too long
+    broker.jump(2h); // the workers are down for too long
     broker.subscribe(jobs, "messages", send);
     broker.wait_until_quiet(); // sends only the second message
     // end: expire

@@ -34,10 +34,7 @@ int main() {
     // end: handler
 
     rowq::Publisher<std::string>{broker, jobs, "emails"}.push_many({"ada@example.org", "nobody"});
-    for (int hour = 0; hour < 4; ++hour) {
-        broker.wait_until_quiet();
-        broker.advance(1h);
-    }
+    broker.advance(4h);
     support::expect(tries == 3, "the valid address was tried three times");
     server_is_down = false;
 

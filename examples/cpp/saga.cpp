@@ -44,10 +44,7 @@ int main() {
 
     rowq::Publisher<std::string>{broker, jobs, "orders"}.push_many(
         {"fine", "no charge", "no ship"});
-    for (int hour = 0; hour < 3; ++hour) {
-        broker.wait_until_quiet();
-        broker.advance(61min);
-    }
+    broker.advance(3h);
     broker.stop();
 
     support::expect(calls["fine"] == "reserve charge ship ", "one is shipped");

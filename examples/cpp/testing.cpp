@@ -28,7 +28,6 @@ void test_a_new_user_is_reminded() {
     expect(broker.calls("reminder").empty(), "the reminder is not due yet");
 
     broker.advance(24h);
-    broker.wait_until_quiet();
     const auto reminders = broker.calls("reminder");
     expect(reminders.size() == 1, "the reminder ran a day later");
     expect(reminders[0].payload_as<std::string>() == "ada", "the recipient is correct");

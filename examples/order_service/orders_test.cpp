@@ -51,10 +51,7 @@ struct Service {
     }
 
     // Lets the longest backoff pass.
-    void skip_backoff() {
-        broker.wait_until_quiet(1min);
-        broker.advance(1min);
-    }
+    void skip_backoff() { broker.advance(1min, 1min); }
 
     std::atomic<std::int64_t> failing_order = 0;
     std::shared_ptr<rowq::Metrics> metrics = std::make_shared<rowq::Metrics>(nullptr);

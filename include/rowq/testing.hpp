@@ -1,5 +1,5 @@
-// Helpers for testing programs that use rowq: a temporary database, and a broker with an adjustable
-// clock that records handler calls.
+// Helpers for testing programs that use rowq: a temporary database whose time can skip ahead, and a
+// broker that records handler calls.
 #pragma once
 
 #include <rowq/broker.hpp>
@@ -19,7 +19,14 @@
 
 namespace rowq {
 
+namespace detail::testing {
+class Simulation;
+}
+
 /// A temporary database that the destructor deletes. Destroy its brokers first. Thread safe.
+///
+/// It has a time of its own, which runs like the real time and which TestBroker can move forward. All brokers
+/// of this process that use url() follow that time, and their backoffs have no jitter.
 class ROWQ_API TestDatabase {
 public:
     /// Creates a SQLite file in a new temporary directory.
@@ -51,6 +58,8 @@ public:
     }
 
 private:
+    friend class TestBroker;
+    [[nodiscard]] const std::shared_ptr<detail::testing::Simulation>& simulation() const noexcept;
     [[nodiscard]] detail::StatementResult run_with(std::string sql, std::vector<Value> parameters);
 
     struct State;
@@ -84,25 +93,52 @@ struct HandlerCall {
     }
 };
 
-/// A Broker that lets a test inspect handler calls, advance time and wait for jobs to finish.
+/// A Broker that lets a test inspect handler calls, skip time and wait for jobs to finish.
+///
+/// The calls that wait or skip time cover all running TestBrokers of the database. Make them from one thread,
+/// not from a handler, and do not destroy one of those brokers meanwhile. Their `limit` is in real time.
+///
+/// On SQLite, everything follows the skipped time. A server's clock cannot be moved, so there schedules, limits
+/// and the election of the maintainer stay in real time.
 class ROWQ_API TestBroker : public Broker {
 public:
     /// Creates a broker on `database`, which must outlive it.
-    /// @param options Its clock is offset by advance(). Its observer still receives every event.
+    /// @param options The skipped time is added to its clock. Its observer still receives every event.
     /// @throws Error `invalid_config` if the options use `database_clock`.
     explicit TestBroker(const TestDatabase& database, BrokerOptions options = {});
 
-    /// Moves the broker's clock forward so that scheduled jobs become due. Active leases may expire.
-    void advance(std::chrono::microseconds by);
-
-    /// As Broker::start().
-    void start();
-
-    /// Starts the broker if necessary, then waits until no job is due or in flight and all outcomes
-    /// are committed. Covers jobs written by anyone before the call, and jobs that handlers push.
+    /// Starts this broker if necessary, and waits until nothing more can happen unless time passes: no job is in
+    /// flight or can start, all outcomes are committed, and the background services are idle. Covers whatever was
+    /// written before the call, and jobs that handlers push. Jobs that wait for a delay, a limit, a fuller batch or
+    /// the end of a pause stay in the table.
     /// @throws std::runtime_error after `limit`, naming the handlers that are still running.
     /// @throws Error as start().
     void wait_until_quiet(std::chrono::milliseconds limit = std::chrono::seconds(10));
+
+    /// Lets time pass while the brokers work. Calls wait_until_quiet() now, at each next_due_time() on the way, and
+    /// at the end. So an hourly schedule runs 24 times in `advance(24h)`.
+    /// @param limit For each of those waits.
+    /// @throws Error `invalid_config` as jump(), and what wait_until_quiet() throws.
+    void advance(
+        std::chrono::microseconds by, std::chrono::milliseconds limit = std::chrono::seconds(10));
+
+    /// Moves the time forward at once, as if the machine had been suspended. Running handlers may time out or lose
+    /// their leases, and schedules miss their runs. Waits until the background services have reacted, but neither
+    /// starts the broker nor waits for handlers.
+    /// @throws Error `invalid_config` if `by` is negative, or the skipped times add up to more than 100 years.
+    /// @throws std::runtime_error if a service is still busy after `limit`.
+    void jump(
+        std::chrono::microseconds by, std::chrono::milliseconds limit = std::chrono::seconds(10));
+
+    /// Returns the time of this broker's clock, which includes the skipped time. Handlers may call it too.
+    [[nodiscard]] Timestamp now() const;
+    /// Returns when the next job, scheduled run, end of a sleep or timeout of a wait is due, or nothing if none
+    /// is. Call it after wait_until_quiet(). The time may have passed since.
+    /// @throws Error if the database fails.
+    [[nodiscard]] std::optional<Timestamp> next_due_time() const;
+    /// Returns when the brokers try again for due jobs that they hold back, as for a rate limit or a fuller batch, or
+    /// nothing if there are none. Call it after wait_until_quiet().
+    [[nodiscard]] std::optional<Timestamp> held_until() const;
 
     /// Returns all handler calls so far, in order.
     [[nodiscard]] std::vector<HandlerCall> calls() const;
@@ -111,14 +147,13 @@ public:
     [[nodiscard]] std::vector<HandlerCall> calls(std::string_view subscription) const;
 
 private:
-    class OffsetClock;
     class Recorder;
     TestBroker(
-        const TestDatabase& database, BrokerOptions options, std::shared_ptr<OffsetClock> clock,
-        std::shared_ptr<Recorder> recorder);
+        const TestDatabase& database, BrokerOptions options, std::shared_ptr<Recorder> recorder);
 
-    std::shared_ptr<OffsetClock> clock_;
     std::shared_ptr<Recorder> recorder_;
+    std::shared_ptr<detail::testing::Simulation> simulation_;
+    std::shared_ptr<detail::BrokerCore> member_; // keeps this broker in the simulation
 };
 
 } // namespace rowq

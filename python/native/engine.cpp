@@ -139,7 +139,7 @@ Publisher<std::string>& Engine::publisher(Clients& of, const std::string& queue)
         .first->second;
 }
 
-std::optional<Timestamp> Engine::next_due_time(Timestamp now) const {
+std::optional<Timestamp> Engine::end_of_next_delay(Timestamp now) const {
     std::optional<Timestamp> next;
     const auto consider = [&](std::optional<Timestamp> time) {
         if (time > now && (!next || time < next)) next = time;

@@ -97,7 +97,7 @@ public:
         return test_broker_;
     }
     // When the next delay, backoff or sleep after `now` ends.
-    [[nodiscard]] std::optional<Timestamp> next_due_time(Timestamp now) const;
+    [[nodiscard]] std::optional<Timestamp> end_of_next_delay(Timestamp now) const;
 
     const std::shared_ptr<LogBuffer> log = std::make_shared<LogBuffer>();
     const std::shared_ptr<Metrics> metrics = std::make_shared<Metrics>(log);

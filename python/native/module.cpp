@@ -623,14 +623,25 @@ void define_engine(nb::module_& module) {
         .def("job_group_results", [](Engine& self, Text name) {
             return to_python(waiting([&] { return self.workflows()->job_group_results(name); }));
         })
-        .def("advance", [](Engine& self, std::int64_t by) {
-            test_broker_of(self).advance(Microseconds(by));
+        .def("now", [](Engine& self) { return to_number(test_broker_of(self).now()); })
+        .def("jump", [](Engine& self, std::int64_t by) {
+            test_broker_of(self).jump(Microseconds(by));
+        }, Waits())
+        .def("add_schedule", [](Engine& self, const nb::dict& fields) {
+            const auto schedule = read_schedule(fields);
+            waiting([&] { self.admin()->add_schedule(schedule); });
         })
+        .def("held_until", [](Engine& self) {
+            return to_number(test_broker_of(self).held_until());
+        }, Waits())
         .def("wait_until_quiet", [](Engine& self, std::int64_t limit) {
             test_broker_of(self).wait_until_quiet(Milliseconds(limit / 1'000));
         }, Waits())
-        .def("next_due_time", [](Engine& self, std::int64_t now) {
-            return to_number(self.next_due_time(Timestamp(Microseconds(now))));
+        .def("next_due_time", [](Engine& self) {
+            return to_number(test_broker_of(self).next_due_time());
+        }, Waits())
+        .def("end_of_next_delay", [](Engine& self, std::int64_t now) {
+            return to_number(self.end_of_next_delay(Timestamp(Microseconds(now))));
         }, Waits());
 }
 

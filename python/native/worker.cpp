@@ -61,7 +61,7 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
                                     .connect_timeout(5s)
                                     .statement_timeout(5s)),
             table, {.refresh = *config.backlog_refresh});
-    engine_->test_broker() ? engine_->test_broker()->start() : broker_->start();
+    broker_->start();
     engine_->share_pool_of(*broker_);
 }
 

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import sqlite3
 import threading
+import time
 
 import pytest
 import sqlalchemy
@@ -191,3 +192,32 @@ def test_run_raises_the_exception_of_a_hook(app, rowq_queue):
     app.task(lambda: None, on_success=lambda event: 1 / 0).push()
     with pytest.raises(ZeroDivisionError):
         queue.run()
+
+
+def test_advance_runs_schedules_and_jump_misses_their_runs(app, rowq_queue):
+    (note, ran), queue = recording_task(app), rowq_queue(app)
+    hour = 3_600
+    app.schedule("hourly", note.prepare("tick"), cron=f"{(time.gmtime().tm_min + 30) % 60} * * * *")
+    note.using(delay=5 * hour).push("delayed")
+    queue.run(timeout=SOON)
+    assert ran == ["delayed"]
+    queue.advance(24 * hour, timeout=SOON)
+    assert ran.count("tick") == 24
+    queue.jump(10 * hour)
+    assert ran.count("tick") == 24
+    asyncio.run(queue.aadvance(0, timeout=SOON))
+    assert ran.count("tick") == 25
+
+
+def test_a_rate_limit_follows_the_skipped_time(app, rowq_queue):
+    note, ran = recording_task(app)
+    app.limit("default", rate="1/h")
+    queue = rowq_queue(app)
+    for name in "abcde":
+        note.push(name)
+    queue.run(skip_delays=False, timeout=SOON)
+    assert len(ran) == 1
+    queue.advance(2.5 * 3_600, timeout=SOON)
+    assert len(ran) == 3
+    queue.run(timeout=SOON)
+    assert len(ran) == 5

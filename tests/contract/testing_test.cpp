@@ -64,9 +64,13 @@ TEST_P(TestTools, wait_for_all_that_handlers_push) {
 }
 
 TEST_P(TestTools, advance_makes_delayed_jobs_due) {
-    broker->subscribe(mails, "first", [](const std::string& text, const Delivery& delivery) {
-        if (delivery.attempt() == 1) throw std::runtime_error("not yet, " + text);
-    });
+    broker
+        ->subscribe(
+            mails, "first",
+            [](const std::string& text, const Delivery& delivery) {
+                if (delivery.attempt() == 1) throw std::runtime_error("not yet, " + text);
+            })
+        .backoff(1min, 1h);
     Publisher<std::string> publisher(*broker, mails, "first");
     publisher.push("ada", {.delay = 2h, .headers = R"({"from": "alan"})"});
     broker->advance(1h);
@@ -88,7 +92,7 @@ TEST_P(TestTools, advance_makes_delayed_jobs_due) {
 
 TEST_P(TestTools, advance_applies_to_later_pushes) {
     broker->subscribe(mails, "first", [](const std::string&) {});
-    broker->advance(2h);
+    broker->jump(2h);
     Publisher<std::string>(*broker, mails, "first").push("ada", {.delay = 1h});
     broker->wait_until_quiet();
     EXPECT_TRUE(broker->calls().empty());

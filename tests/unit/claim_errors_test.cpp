@@ -17,7 +17,7 @@ protected:
     }
     Failure fail_with(ErrorCause cause) { return errors.claim_failed(caused_by(cause)); }
 
-    claim::TableLockGate gate;
+    claim::TableLockGate gate{runtime::Timeline::real()};
     std::vector<std::string> reported;
     ClaimErrors errors{
         gate,

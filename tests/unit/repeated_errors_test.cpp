@@ -34,7 +34,7 @@ protected:
     const Error refused{ErrorCode::connect, "refused", {.retryable = true}};
     RepeatedErrors::Time now{1h};
     std::shared_ptr<Log> log = std::make_shared<Log>();
-    RepeatedErrors errors{log};
+    RepeatedErrors errors{log, runtime::Timeline::real()};
 };
 
 using Lines = std::vector<std::string>;

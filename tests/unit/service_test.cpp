@@ -96,6 +96,37 @@ TEST(ServiceTest, RunsWhenItsStepAsksAndWhenItIsWoken) {
     EXPECT_EQ(steps, 4);
 }
 
+TEST(ServiceTest, FollowsTheTimeThatItsTimelineSkips) {
+    const Runtime runtime(Timeline::simulate("service-test"));
+    int steps = 0;
+    Service daily(runtime, [&](Time now) {
+        ++steps;
+        return now + std::chrono::days(1);
+    });
+    daily.start();
+    for (const int expected : {1, 1, 2, 2, 3}) {
+        ASSERT_TRUE(runtime.wait_until_idle(Deadline::after(std::chrono::minutes(1))));
+        EXPECT_EQ(steps, expected);
+        runtime.timeline().skip(std::chrono::hours(12));
+    }
+}
+
+TEST(ServiceTest, AStepMayWaitForAServiceThatItHasWoken) {
+    const Runtime runtime;
+    std::latch both(2);
+    Service second(runtime, [&](Time) {
+        both.count_down();
+        return never;
+    });
+    Service first(runtime, [&](Time) {
+        second.start();
+        both.arrive_and_wait();
+        return never;
+    });
+    first.start();
+    both.wait();
+}
+
 TEST(ServiceTest, ABlockedServiceDelaysNoOther) {
     constexpr int count = 20;
     std::latch all(count);
@@ -136,7 +167,7 @@ TEST(ServiceTest, StopWaitsForTheRunningStep) {
     const std::stop_callback on_stop(service.stop_token(), [&] { stopping.count_down(); });
     service.start();
     running.wait();
-    EXPECT_FALSE(service.wait(Time::clock::now()));
+    EXPECT_FALSE(service.wait(Deadline()));
     service.stop();
     EXPECT_TRUE(ended);
 }

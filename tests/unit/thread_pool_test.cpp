@@ -16,7 +16,7 @@ namespace rowq::detail::consume { namespace {
 TEST(ThreadsTest, AreUsedAgain) {
     std::set<std::thread::id> used;
     std::size_t tasks = 0;
-    ThreadPool threads;
+    ThreadPool threads("test");
     while (used.size() == tasks && tasks < 10'000) {
         std::promise<std::thread::id> thread_id;
         auto thread = thread_id.get_future();
@@ -30,7 +30,7 @@ TEST(ThreadsTest, AreUsedAgain) {
 TEST(ThreadsTest, ConcurrentTasksGetSeparateThreads) {
     constexpr int tasks = 20;
     std::latch all(tasks);
-    ThreadPool threads;
+    ThreadPool threads("test");
     for (int i = 0; i < tasks; ++i) threads.run([&] { all.arrive_and_wait(); });
     all.wait();
 }
@@ -39,7 +39,7 @@ TEST(ThreadsTest, DestructorWaitsForAllTasks) {
     constexpr int tasks = 100;
     std::atomic<int> ended = 0;
     {
-        ThreadPool threads;
+        ThreadPool threads("test");
         for (int i = 0; i < tasks; ++i) threads.run([&] { ++ended; });
     }
     EXPECT_EQ(ended, tasks);

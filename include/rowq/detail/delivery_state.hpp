@@ -36,7 +36,7 @@ struct Content {
     std::vector<Value> row;
     // With row_json, a hash of the columns that stay the same from one attempt to the next.
     std::optional<std::size_t> row_json_hash = {};
-    std::chrono::steady_clock::time_point claimed_at = {};
+    Timestamp claimed_at = Timestamp::max(); // set only if the table has a started_at column
     std::optional<std::int64_t> priority = {};
     std::optional<std::string> unique_key = {};
 };

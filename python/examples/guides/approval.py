@@ -43,9 +43,7 @@ with TestQueue(app) as queue:
     # begin: approve
     app.send_event("approved:train", "ada")
     # end: approve
-    queue.run()
     queue.advance(timedelta(days=3))
-    queue.run()
 
     assert train.result(0) == "receipt for train, approved by ada"
     assert yacht.result(0) == "expired"

@@ -19,7 +19,7 @@ with TestQueue(app) as queue:
     code = send.using(expires=timedelta(minutes=10)).push("your login code is 1234")
     send.using(expires=timedelta(hours=24)).push("your invoice is ready")
 
-    queue.advance(timedelta(hours=2))  # the workers are down for too long
+    queue.jump(timedelta(hours=2))  # the workers are down for too long
     queue.run()  # sends only the second message
     # end: expire
     assert sent == ["your invoice is ready"]

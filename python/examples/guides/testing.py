@@ -29,7 +29,6 @@ def test_a_new_user_is_reminded() -> None:
         assert reminded == []  # not due yet
 
         queue.advance(timedelta(hours=24))
-        queue.run(skip_delays=False)
         assert reminded == ["ada"]
 
 

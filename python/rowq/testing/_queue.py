@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Self
 
@@ -22,14 +23,15 @@ from ._worker import InlineWorker
 
 
 class TestQueue:
-    """Within `with`, sends the jobs of `app` to a temporary database, where only `run` runs them.
+    """Within `with`, sends the jobs of `app` to a temporary database, where only the test runs them.
 
     - `db`: a server on which to create the database. Default: a SQLite file. `url` is its address.
     - `queues`: those that no task declares, and that are first used after the first `run`.
 
     A push that is [rolled back](../guides/python/testing.md#transactions) does not count.
-    A `Worker` that starts meanwhile runs no job, schedules do not run, and results that are kept do
-    not expire. Any thread may push, but call these methods from one.
+    A `Worker` that starts meanwhile runs no job, and results that are kept do not expire. The app's
+    schedules begin with the first `advance` or `jump`. Any thread may push, but call these methods
+    from one.
     """
 
     __test__ = False
@@ -45,7 +47,7 @@ class TestQueue:
         self._engine.open(True)
         self._worker: InlineWorker | None = None
         self._errors: list[BaseException] = []
-        self._offset = 0  # of the clock, in microseconds
+        self._has_schedules = False
         self.url = self._engine.url
 
     def __enter__(self) -> Self:
@@ -88,63 +90,112 @@ class TestQueue:
         if wanted not in found:
             raise AssertionError(f"{expected.kind} was not pushed with {wanted}, but with {found}")
 
-    def advance(self, duration: Duration) -> None:
-        """Moves rowq's clock forward, but not Python's."""
-        by = microseconds(duration, "duration")
-        microseconds((self._offset + by) / 1e6, "the sum of the skipped times")
-        self._offset += by
-        self._engine.advance(by)
+    def advance(
+        self, duration: Duration, *, raise_errors: bool = True, timeout: Duration = 10
+    ) -> None:
+        """Lets time pass, and runs each job when it is due. Python's own clock does not move.
+
+        An hourly schedule runs 24 times in a day. On a server, schedules and limits stay in real
+        time. The options are those of `run`, but `timeout` starts again at each due time.
+        """
+        self._work(functools.partial(self._advance, duration, raise_errors, timeout))
+
+    async def aadvance(
+        self, duration: Duration, *, raise_errors: bool = True, timeout: Duration = 10
+    ) -> None:
+        """Like `advance`, for coroutines."""
+        await self._awork(functools.partial(self._advance, duration, raise_errors, timeout))
+
+    def jump(self, duration: Duration) -> None:
+        """Moves rowq's clock forward and runs no job, as if all workers had been down."""
+        self._add_schedules()
+        self._engine.jump(microseconds(duration, "duration"))
 
     def run(
         self, *, skip_delays: bool = True, raise_errors: bool = True, timeout: Duration = 10
     ) -> None:
         """Runs jobs and their hooks until none is due. Each `def` runs on the calling thread.
 
-        - `skip_delays`: advances the clock over delays, backoffs and sleeps, but not to the
-          timeout of an event.
+        - `skip_delays`: advances the clock over delays, backoffs, sleeps and rate limits, but not
+          to the timeout of an event or to a scheduled run.
         - `raise_errors`: raises the exception of a task or a hook here, instead of going on.
         - `timeout`: in real time. Then `WaitTimeoutError` is raised, once no `def` is running.
         """
-        blocked, loop = asyncio._get_running_loop(), self._loop_of_embedded_worker()
-        run = functools.partial(
-            self._run, None if loop is blocked else loop, skip_delays, raise_errors, timeout
-        )
-        if blocked is None:
-            return run()
-        with ThreadPoolExecutor(1) as executor:  # a `def` does not expect a loop on its thread
-            executor.submit(run).result()
+        self._work(functools.partial(self._run, skip_delays, raise_errors, timeout))
 
     async def arun(
         self, *, skip_delays: bool = True, raise_errors: bool = True, timeout: Duration = 10
     ) -> None:
         """Like `run`, for coroutines."""
-        loop = self._loop_of_embedded_worker() or asyncio.get_running_loop()
-        run = functools.partial(self._run, loop, skip_delays, raise_errors, timeout)
-        await self._connector.run_blocking(run)
+        await self._awork(functools.partial(self._run, skip_delays, raise_errors, timeout))
 
     def _run(
-        self,
-        loop: asyncio.AbstractEventLoop | None,
-        skip_delays: bool,
-        raise_errors: bool,
-        timeout: Duration,
+        self, skip_delays: bool, raise_errors: bool, timeout: Duration, worker: InlineWorker
     ) -> None:
-        deadline = time.monotonic_ns() // 1_000 + microseconds(timeout, "timeout")
+        time_left = _countdown(timeout)
+        while True:
+            began = self._engine.now()
+            self._run_due(worker, raise_errors, time_left)
+            if not skip_delays:
+                return
+            held_until = self._engine.held_until()
+            if held_until and not _native.sqlite_file(self.url):
+                time.sleep(0.01)  # a server's limits go by its own clock
+            elif ends := [end for end in (held_until, self._engine.end_of_next_delay(began)) if end]:
+                self._jump_to(min(ends))
+            else:
+                return
+
+    def _advance(
+        self, duration: Duration, raise_errors: bool, timeout: Duration, worker: InlineWorker
+    ) -> None:
+        by = microseconds(duration, "duration")
+        self._add_schedules()
+        self._run_due(worker, raise_errors, _countdown(timeout))
+        stop, end = 0, self._engine.now() + by
+        while stop < end:
+            stop = min(self._engine.next_due_time() or end, end)
+            self._jump_to(stop)
+            self._run_due(worker, raise_errors, _countdown(timeout))
+
+    def _run_due(
+        self, worker: InlineWorker, raise_errors: bool, time_left: Callable[[], int]
+    ) -> None:
+        worker.run_due(time_left)
+        if self._errors and raise_errors:
+            raise self._errors[0]
+
+    def _jump_to(self, moment: int) -> None:
+        self._engine.jump(max(moment - self._engine.now(), 0))
+
+    def _add_schedules(self) -> None:
+        if not self._has_schedules:
+            for fields in self._app._schedules.values():
+                self._engine.add_schedule(fields)
+            self._has_schedules = True
+
+    def _work(self, work: Callable[[InlineWorker], None]) -> None:
+        blocked, loop = asyncio._get_running_loop(), self._loop_of_embedded_worker()
+        if blocked is None:
+            return self._work_on(loop, work)
+        with ThreadPoolExecutor(1) as executor:  # a `def` does not expect a loop on its thread
+            executor.submit(self._work_on, None if loop is blocked else loop, work).result()
+
+    async def _awork(self, work: Callable[[InlineWorker], None]) -> None:
+        loop = self._loop_of_embedded_worker() or asyncio.get_running_loop()
+        await self._connector.run_blocking(lambda: self._work_on(loop, work))
+
+    def _work_on(
+        self, loop: asyncio.AbstractEventLoop | None, work: Callable[[InlineWorker], None]
+    ) -> None:
         self._errors.clear()
         with self._connector.real.around_test_run():
             used = self._used_queues()
             if self._worker is None:
                 self._queues |= self._app.queues | used
                 self._worker = InlineWorker(self._app, sorted(self._queues))
-            while True:
-                now = time.time_ns() // 1_000 + self._offset
-                with self._worker.running_on(loop):
-                    self._worker.run_due(lambda: max(deadline - time.monotonic_ns() // 1_000, 0))
-                if self._errors and raise_errors:
-                    raise self._errors[0]
-                if not skip_delays or (due := self._engine.next_due_time(now)) is None:
-                    break
-                self.advance(max(due - self._offset - time.time_ns() // 1_000, 0) / 1e6)
+            with self._worker.running_on(loop):
+                work(self._worker)
         if missed := self._used_queues() - self._queues:
             raise ConfigError(
                 f"the queue {min(missed)} was first used too late: pass it in `queues`"
@@ -173,6 +224,12 @@ class TestQueue:
 
 class _RolledBack(DeadLetter):
     pass
+
+
+def _countdown(timeout: Duration) -> Callable[[], int]:
+    """Returns a function that tells how many microseconds of real time are left."""
+    deadline = time.monotonic_ns() // 1_000 + microseconds(timeout, "timeout")
+    return lambda: max(deadline - time.monotonic_ns() // 1_000, 0)
 
 
 def _arguments(task: Any, job: NewJob[Any]) -> dict[str, Any]:

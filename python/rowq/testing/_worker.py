@@ -42,7 +42,6 @@ class InlineWorker(Worker):
         def wait() -> None:
             if not time_left():
                 raise RuntimeError("new jobs keep becoming due")
-            self._engine.advance(0)  # makes the worker look again
             self._engine.wait_until_quiet(time_left())
             if not self._native.wait_for_hooks(time_left()):
                 raise RuntimeError("a hook is still running")

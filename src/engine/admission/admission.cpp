@@ -39,7 +39,7 @@ Planner::Config planner_config(const claim::Queue& queue, const Admission::Optio
         .batches = queue.batch > 1,
         .sharded = table.sharded(),
         .weights = queue.key_weights,
-        .seed = std::random_device{}()};
+        .seed = static_cast<std::uint32_t>(runtime::random_number())};
 }
 
 ClaimRequest request_for(
@@ -111,8 +111,8 @@ private:
     }
     // A claim that no limit has held back would not be repeated, so it relies on no earlier search.
     [[nodiscard]] bool knows_all_keys() const {
-        return searched_all_ ||
-               (plan_.retry_at != Time::max() && planner_.knows_all_keys(Time::clock::now()));
+        return searched_all_ || (plan_.retry_at != Time::max() &&
+                                 planner_.knows_all_keys(owner_.queue_.timeline.now()));
     }
 
     void search_until_claimed() {
@@ -139,7 +139,7 @@ private:
         return unlocked(lock_, [&] { return due_keys_.next(request_.filter, count, known); });
     }
     void add(DueKeys::Found found) {
-        planner_.add_keys(plan_, std::move(found), searched_all_, Time::clock::now());
+        planner_.add_keys(plan_, std::move(found), searched_all_, owner_.queue_.timeline.now());
     }
 
     void take_turns() {
@@ -187,11 +187,11 @@ Admission::Admission(
 Admission::Result Admission::claim(const Request& request) {
     ClaimResult claimed;
     Lock lock(mutex_);
-    auto plan = planner_.begin(request.limit, Time::clock::now());
+    auto plan = planner_.begin(request.limit, queue_.timeline.now());
     plan.allowance.lead = request.max_wait;
     try {
         limiter_.reserve(lock, plan.allowance);
-        planner_.fit_size(plan, Time::clock::now());
+        planner_.fit_size(plan, queue_.timeline.now());
         if (plan.size > 0) claimed = unlocked(lock, [&] { return claim_jobs(plan, request); });
         planner_.ask_for(plan, claimed);
         limiter_.reserve(lock, plan.allowance);
@@ -205,7 +205,7 @@ Admission::Result Admission::claim(const Request& request) {
     if (plan.retry_at == Time::max()) return result;
     const bool found_jobs = !result.rows.empty() || !result.rejected.empty();
     if (found_jobs || has_due_jobs(lock, request.filter))
-        planner_.wait_for_limit(plan, result, Time::clock::now());
+        planner_.wait_for_limit(plan, result, queue_.timeline.now());
     return result;
 }
 
@@ -238,7 +238,7 @@ std::optional<Admission::Result> Admission::settle_and_claim(
 Admission::Result Admission::admit(
     Lock& lock, ClaimPlan& plan, const Request& request, ClaimResult claimed) {
     has_backlog_ |= claimed.full;
-    auto result = planner_.admit(plan, std::move(claimed), Time::clock::now());
+    auto result = planner_.admit(plan, std::move(claimed), queue_.timeline.now());
     // Unless the claim was short, the next one follows soon and returns the unused tokens.
     if (limiter_.confirm(lock, plan.allowance, result.rows.size() < request.limit)) return result;
     for (auto& job : std::exchange(result.rows, {})) result.rejected.push_back(std::move(job));
@@ -247,7 +247,7 @@ Admission::Result Admission::admit(
 }
 
 bool Admission::has_due_jobs(Lock& lock, const claim::Filter& filter) {
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     if (planner_.knows_of_due_jobs(now)) return true;
     const bool found = unlocked(lock, [&] {
         if (shards_) return shards_->has_due_jobs(filter);

@@ -27,7 +27,7 @@ namespace rowq::detail::admission {
 // otherwise, so the rest may be called under the scheduler's mutex.
 class Admission {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using Names = admission::Names;
     using Result = Admitted;
 
@@ -74,7 +74,7 @@ public:
     // Counts a running job against the limits that were set after its claim.
     void adopt(const Content& job, const claim::Cancellation& signal);
     // Returns the free slots to other processes, and waits for that until the deadline.
-    void flush(Time deadline) { limiter_.flush(deadline); }
+    void flush(runtime::Deadline deadline) { limiter_.flush(deadline); }
 
     // Whether a claim has found as many jobs as it asked for since the last call.
     [[nodiscard]] bool take_backlog();

@@ -8,7 +8,7 @@ namespace rowq::detail::admission {
 Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
     if (!enabled()) return admission.claim(request);
     if (const Time start = poll_start_time(request.filter, request.limit);
-        start > Time::clock::now()) {
+        start > queue_.timeline.now()) {
         Admission::Result postponed;
         if (start != Time::max()) postponed.rescan_at = start;
         postponed.blocked = !in_flight_.empty(); // a new job may reuse the id of a settled one
@@ -36,7 +36,7 @@ BatchWait::Time BatchWait::poll_start_time(
         return std::move(
             queue_.database.read(calls, {.lock = std::chrono::milliseconds(250)}).front());
     });
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     const auto known = std::exchange(deadlines_, {});
     Time start = Time::max();
     for (std::size_t i = 0; i < due.rows(); ++i) {

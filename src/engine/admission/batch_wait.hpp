@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/admission/admission.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <chrono>
 #include <map>
@@ -28,7 +29,7 @@ public:
     [[nodiscard]] Admission::Result claim(Admission& admission, const Admission::Request& request);
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     [[nodiscard]] Time poll_start_time(const claim::Filter& filter, std::size_t batch_size);
 

@@ -22,8 +22,7 @@ DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
 
 std::size_t DueKeys::pace() const {
     constexpr std::size_t min_step = 32;
-    const auto earned =
-        (std::chrono::steady_clock::now() - last_step_) / std::chrono::microseconds(200);
+    const auto earned = (queue_.timeline.now() - last_step_) / std::chrono::microseconds(200);
     return std::clamp(static_cast<std::size_t>(earned), min_step, max_step);
 }
 
@@ -42,7 +41,7 @@ DueKeys::Found DueKeys::next(
     std::size_t examined = 0;
     for (int page = 0; page < max_pages && examined < count && !found.is_last; ++page)
         examined += read_page(inputs, count, found);
-    last_step_ = std::chrono::steady_clock::now();
+    last_step_ = queue_.timeline.now();
     return found;
 }
 

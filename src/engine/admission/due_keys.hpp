@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/claim/queue.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -49,7 +50,7 @@ private:
     const sql::KeySearchPlan& plan_;
     std::optional<Value> after_;    // the last key examined
     bool last_key_is_open_ = false; // the page covered only some jobs of that key, and none was due
-    std::chrono::steady_clock::time_point last_step_{};
+    runtime::Time last_step_{};
     bool keys_are_large_ = false; // one key filled the previous page
 };
 

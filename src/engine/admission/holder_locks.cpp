@@ -12,11 +12,11 @@ using namespace std::chrono_literals;
 bool HolderLocks::acquire(LimitLedger& ledger) {
     const std::lock_guard lock(mutex_);
     if (holders_.contains(ledger.holder())) return true;
-    if (Time::clock::now() < next_attempt_) return false;
+    if (ledger.database().timeline().now() < next_attempt_) return false;
     if (try_lock(ledger)) return true;
     if (session_ && !session_->usable()) holders_.clear();
     if (holders_.empty()) session_.reset();
-    next_attempt_ = Time::clock::now() + 5s;
+    next_attempt_ = ledger.database().timeline().now() + 5s;
     return false;
 }
 
@@ -46,7 +46,7 @@ bool HolderLocks::try_lock(LimitLedger& ledger) try {
     if (server.shares_sessions || !server.takes_named_locks) return false;
     if (!session_) {
         session_ = database.connect_unpooled();
-        next_check_ = Time::clock::now() + 1s;
+        next_check_ = ledger.database().timeline().now() + 1s;
     }
     const auto call = db::make_call(ledger.statements().lock_holder, {ledger.holder()});
     const auto results = session_->run({&call, 1}, {.limits = ledger.timeouts()});
@@ -60,7 +60,7 @@ bool HolderLocks::try_lock(LimitLedger& ledger) try {
 // through the pool, as other processes do. The session's own statement keeps it from timing out.
 bool HolderLocks::session_is_intact(LimitLedger& ledger) try {
     if (platform::has_peer_closed(session_->socket())) return false;
-    const Time now = Time::clock::now();
+    const Time now = ledger.database().timeline().now();
     if (now < next_check_) return true;
     next_check_ = now + 1s;
     if (!ledger.without_lock({ledger.holder()}).empty()) return false;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/admission/limit_ledger.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <chrono>
 #include <map>
@@ -26,7 +27,7 @@ public:
     void release(const LimitLedger& ledger) noexcept;
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     [[nodiscard]] bool try_lock(LimitLedger& ledger);
     [[nodiscard]] bool session_is_intact(LimitLedger& ledger);

@@ -3,6 +3,7 @@
 
 #include "engine/admission/limit_usage.hpp"
 #include "engine/admission/rate_turn.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <rowq/limit.hpp>
 
@@ -21,7 +22,7 @@ namespace rowq::detail::admission {
 // A state machine without I/O, locks or a clock. Not thread safe.
 class LimitAccount {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using Duration = std::chrono::microseconds;
 
     // How long a free slot is kept for the next job.

@@ -1,12 +1,12 @@
 #include "engine/admission/limit_ledger.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 namespace rowq::detail::admission {
@@ -17,8 +17,7 @@ namespace {
 constexpr std::chrono::milliseconds holder_check_interval{250};
 
 std::int64_t random_holder() {
-    std::random_device source;
-    return std::uniform_int_distribution<std::int64_t>(1, INT64_MAX / 2)(source);
+    return 1 + static_cast<std::int64_t>(runtime::random_number() % (INT64_MAX / 2));
 }
 
 std::int64_t stored_time(Timestamp time) { return time.time_since_epoch().count(); }
@@ -125,7 +124,7 @@ LimitLedger::Holders LimitLedger::without_lock(Holders holders) {
 }
 
 LimitLedger::Rows LimitLedger::without_dead_holders(Rows rows) {
-    if (const Time now = Time::clock::now(); now >= live_until_) {
+    if (const Time now = database_.timeline().now(); now >= live_until_) {
         live_holders_ = {holder_};
         live_until_ = now + holder_check_interval;
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/admission/limit_usage.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/database.hpp"
 #include "storage/sql/control/limits.hpp"
 
@@ -55,7 +56,7 @@ public:
     [[nodiscard]] Holders without_lock(Holders holders);
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     [[nodiscard]] Rows without_dead_holders(Rows rows);
 

@@ -51,7 +51,7 @@ void Limiter::open(std::shared_ptr<const sql::LimitSql> sql) {
 
 void Limiter::keep_maintaining() noexcept {
     if (!std::exchange(is_maintaining_, true))
-        maintenance_.wake(Time::clock::now() + LimitAccount::linger);
+        maintenance_.wake(queue_.timeline.now() + LimitAccount::linger);
 }
 
 void Limiter::reserve(Lock& lock, Allowance& allowance) {
@@ -82,7 +82,7 @@ void Limiter::serve_waiters(Lock& lock) {
                 if (entry.asked > 0) demands[id].jobs += entry.asked;
             }
         }
-        const Time now = Time::clock::now();
+        const Time now = queue_.timeline.now();
         for (auto& [id, demand] : demands)
             demand.grant = book_.account(id).try_reserve(demand.jobs, now);
         if (std::ranges::any_of(demands, [](const auto& entry) { return !entry.second.grant; }))
@@ -91,7 +91,7 @@ void Limiter::serve_waiters(Lock& lock) {
         error = std::current_exception();
     }
     LimitAccount::Grant nothing{
-        .retry_at = Time::clock::now() + Backoff{10ms, 10ms}.delay(1, random_jitter())};
+        .retry_at = queue_.timeline.now() + Backoff{10ms, 10ms}.delay(1, queue_.timeline.jitter())};
     for (auto* waiter : waiters) {
         for (auto& [id, entry] : waiter->allowance.entries) {
             if (entry.asked == 0) continue;
@@ -109,7 +109,7 @@ bool Limiter::confirm(Lock& lock, const Allowance& allowance, bool promptly) {
         const IoTurn turn(line_, lock);
         check_holder_lock(lock);
     }
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     Demands demands;
     std::vector<AccountId> unverified;
     for (const auto& [id, entry] : allowance.entries) {
@@ -130,13 +130,13 @@ bool Limiter::confirm(Lock& lock, const Allowance& allowance, bool promptly) {
     });
 }
 
-void Limiter::flush(Time deadline) {
+void Limiter::flush(runtime::Deadline deadline) {
     Lock lock(mutex_);
     flushing_ = true;
     maintenance_.wake();
-    line_.turn_ended.wait_until(lock, std::min(deadline, Time::clock::now() + 2s), [&] {
+    std::min(deadline, runtime::Deadline::after(2s)).wait(line_.turn_ended, lock, [&] {
         return std::ranges::none_of(
-            book_.accounts(), [now = Time::clock::now()](const auto& entry) {
+            book_.accounts(), [now = queue_.timeline.now()](const auto& entry) {
                 return entry.second.needs_sync(now, true);
             });
     });
@@ -151,7 +151,7 @@ void Limiter::check_holder_lock(Lock& lock) {
 
 // Gets a grant for each demand that has none, and takes along the accounts that are due anyway.
 void Limiter::synchronize(Lock& lock, Demands& demands, LimitAccount::Duration lead) {
-    const Time now = last_sync_ = Time::clock::now();
+    const Time now = last_sync_ = queue_.timeline.now();
     std::erase_if(book_.accounts(), [&](const auto& entry) {
         return entry.second.is_idle(now) && !demands.contains(entry.first);
     });
@@ -166,7 +166,7 @@ void Limiter::synchronize(Lock& lock, Demands& demands, LimitAccount::Duration l
         update_rows(lock, demands, lead);
     } catch (...) {
         for (const auto& [id, demand] : demands) {
-            if (!demand.grant) book_.account(id).fail(Time::clock::now());
+            if (!demand.grant) book_.account(id).fail(queue_.timeline.now());
         }
         throw;
     }
@@ -185,7 +185,7 @@ void Limiter::update_rows(Lock& lock, Demands& demands, LimitAccount::Duration l
     if (has_slots && !has_holder_lock_ && queue_.table.strategy() != ClaimStrategy::lease)
         has_holder_lock_ = unlocked(lock, [&] { return holder_locks_.acquire(ledger); });
     const LimitAccount::Holder holder{ledger.holder(), has_holder_lock_};
-    Time read_at = Time::clock::now();
+    Time read_at = queue_.timeline.now();
     auto rows = unlocked(lock, [&] { return ledger.read(ids); });
     for (int tries = 0; tries < max_ledger_tries; ++tries) {
         LimitLedger::Rows changed;
@@ -194,18 +194,20 @@ void Limiter::update_rows(Lock& lock, Demands& demands, LimitAccount::Duration l
             auto update =
                 book_.account(id).plan(row.usage, row.now, holder, demands[id].jobs, lead);
             if (!update.changed) {
-                demands[id].grant = book_.account(id).commit(update, read_at, Time::clock::now());
+                demands[id].grant =
+                    book_.account(id).commit(update, read_at, queue_.timeline.now());
                 continue;
             }
             changed[id] = {row.now, row.version, update.usage};
             updates.emplace(id, std::move(update));
         }
         if (changed.empty()) return;
-        const Time sent_at = Time::clock::now();
+        const Time sent_at = queue_.timeline.now();
         rows = unlocked(lock, [&] { return ledger.swap(changed); });
         for (const auto& [id, update] : updates) {
             if (!rows.contains(id))
-                demands[id].grant = book_.account(id).commit(update, read_at, Time::clock::now());
+                demands[id].grant =
+                    book_.account(id).commit(update, read_at, queue_.timeline.now());
         }
         if (std::ranges::none_of(
                 rows, [&](const auto& row) { return demands[row.first].required; }))

@@ -46,7 +46,7 @@ public:
     [[nodiscard]] bool confirm(Lock& lock, const Allowance& allowance, bool promptly);
 
     // Returns the free slots to other processes now. Waits for that until the deadline, or for 2 s.
-    void flush(Time deadline);
+    void flush(runtime::Deadline deadline);
 
 private:
     // What a synchronization is to get from one account, and what it got.

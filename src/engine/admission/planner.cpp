@@ -259,6 +259,7 @@ void Planner::hold_back(ClaimPlan& plan, const AccountId& id, Time until) {
 
 void Planner::wait_for_limit(const ClaimPlan& plan, Admitted& result, Time now) {
     result.blocked = true;
+    result.limited_until = plan.retry_at;
     Time time = std::min<Time>(plan.retry_at, now + recheck_interval);
     if (knows_all_keys(now)) time = std::min(time, next_search_);
     result.rescan_at = std::min(result.rescan_at.value_or(time), time);

@@ -102,7 +102,7 @@ claim::ClaimResult ShardClaims::claim(claim::ClaimRequest request, const Claim& 
     }
     all.full = !searched_all || !rotation_.empty();
     // The queue is not known to be empty, so the subscription must not inspect it, or end a drain.
-    if (all.rows.empty() && check_failures()) all.rescan_at = Time::clock::now() + 1s;
+    if (all.rows.empty() && check_failures()) all.rescan_at = queue_.timeline.now() + 1s;
     return all;
 }
 
@@ -122,7 +122,7 @@ bool ShardClaims::has_due_jobs(const claim::Filter& filter) {
 bool ShardClaims::search(const claim::Filter& filter, const std::set<Shard>& exhausted) {
     const auto nodes = queue_.shards->nodes();
     const bool was_empty = rotation_.empty();
-    auto retries = rotation_.searchable(rotation_.failed(), Time::clock::now());
+    auto retries = rotation_.searchable(rotation_.failed(), queue_.timeline.now());
     std::erase_if(retries, [&](Shard shard) { return exhausted.contains(shard); });
     auto omitted = exhausted; // a failed shard would fail the search of its whole node
     for (const Shard shard : rotation_.failed()) omitted.insert(shard);
@@ -132,7 +132,7 @@ bool ShardClaims::search(const claim::Filter& filter, const std::set<Shard>& exh
         auto& visit = visits_[node.name];
         if (!std::exchange(visit.is_reported, bool(node.failure)) && node.failure && report_)
             report_(queue_.located(*node.failure));
-        const Time now = Time::clock::now();
+        const Time now = queue_.timeline.now();
         const bool is_foreign = nodes.front().is_local && !node.is_local;
         const auto is_left_alone = [&] {
             return is_foreign && rotation_.has_any(nodes.front().shards) &&
@@ -152,7 +152,7 @@ bool ShardClaims::search(const claim::Filter& filter, const std::set<Shard>& exh
         const bool found_all = shards.empty() || search_node(node, std::move(shards), filter);
         if (is_left_alone()) rotation_.remove(node.shards);
         if (found_all || is_left_alone())
-            visit.searched_at = Time::clock::now();
+            visit.searched_at = queue_.timeline.now();
         else
             complete = false;
     }
@@ -174,9 +174,10 @@ bool ShardClaims::search_node(
     query::append_claimed(jobs, statement, std::move(found.front()));
     for (const auto& job : jobs) rotation_.add({&job.content.shard, 1});
     auto& visit = visits_[node.name];
-    if (!jobs.empty()) visit.found_jobs_at = Time::clock::now();
+    if (!jobs.empty()) visit.found_jobs_at = queue_.timeline.now();
     visit.takeover.observe(
-        jobs.empty() ? std::nullopt : std::optional(jobs.front().content.id), Time::clock::now());
+        jobs.empty() ? std::nullopt : std::optional(jobs.front().content.id),
+        queue_.timeline.now());
     // Two full searches in a row show a wide backlog. A claim in each shard then costs less than
     // more searches, which may each find only one.
     const bool is_full = jobs.size() == jobs_per_shard_search;
@@ -204,7 +205,7 @@ void ShardClaims::fail_turn(const Error& error) {
     if (std::ranges::count(rotation_.failed(), shard) == 0 && report_)
         report_(queue_.located(Error(error.code(), text, error.details())));
     last_error_ = error;
-    rotation_.fail_turn(Time::clock::now());
+    rotation_.fail_turn(queue_.timeline.now());
 }
 
 // Returns whether any shard is out of reach, and throws if all are.

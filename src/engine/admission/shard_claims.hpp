@@ -15,7 +15,7 @@ namespace rowq::detail::admission {
 // fails, and joins again when a search finds a job in it. Uses no I/O and no clock. Not thread safe.
 class ShardRotation {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     [[nodiscard]] bool empty() const noexcept { return turns_.empty(); }
     [[nodiscard]] Shard next() const { return turns_.front(); }

@@ -9,6 +9,7 @@
 #include "engine/claim/session_claim.hpp"
 #include "engine/consume/inbox.hpp"
 #include "engine/control/data_format.hpp"
+#include "foundation/platform/threads.hpp"
 #include "storage/query/server_clock.hpp"
 
 #include <fmt/format.h>
@@ -72,7 +73,7 @@ private:
     std::shared_ptr<Observer> observer_;
 };
 
-BrokerConfig checked(BrokerConfig options) {
+BrokerConfig checked(BrokerConfig options, const runtime::Timeline& timeline) {
     using namespace std::chrono_literals;
     if (options.pool_size == 1)
         throw Error(
@@ -88,8 +89,10 @@ BrokerConfig checked(BrokerConfig options) {
     if (std::ranges::count(options.middleware, nullptr) > 0)
         throw Error(ErrorCode::invalid_config, "middleware cannot be null");
     options.observer = std::make_shared<broker::RepeatedErrors>(
-        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer());
-    if (!options.clock) options.clock = std::make_shared<const Clock>();
+        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer(),
+        timeline);
+    options.clock =
+        timeline.apply_to(options.clock ? options.clock : std::make_shared<const Clock>());
     return options;
 }
 
@@ -106,7 +109,8 @@ db::Options database_options(const BrokerConfig& options) {
 } // namespace
 
 BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
-    : options_(checked(options)),
+    : runtime_(runtime::Timeline::of(url)),
+      options_(checked(options, runtime_.timeline())),
       database_(db::open_database(url, database_options(options_))),
       notifier_(std::make_shared<notify::Notifier>(
           runtime_, *database_, !options.dialect || options.dialect->has_notifications())),
@@ -117,9 +121,10 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
               return runtime::never;
           }),
       pool_upkeep_(runtime_, [this](auto now) {
-          const auto upkeep = database_->pool()->close_idle(now);
+          const auto upkeep =
+              database_->pool()->close_idle(runtime_.timeline().deadline(now).time());
           if (upkeep.refusal) warn_about_full_server(*upkeep.refusal);
-          return upkeep.next;
+          return runtime_.timeline().from_real(upkeep.next);
       }) {
     if (auto* pool = database_->pool()) pool->on_connecting([this] { pool_upkeep_.start(); });
     if (options_.uses_database_clock) options_.clock = query::server_clock(database_, runtime_);
@@ -239,7 +244,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
             [this](std::string_view table, std::string_view queue) { wake(table, queue); },
             [this](consume::Consumer& full) {
                 if (started_) router_->notified().withdraw(full);
-            }},
+            },
+            [this] { router_->poller().start_ticking(); }, platform::signal_mask()},
         pools.get_or_create(config.options->worker_pool));
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
@@ -301,6 +307,7 @@ void BrokerCore::start() {
                 consumers_[i - max_concurrent_starts]->wait_for_first_claim(first_claim_timeout);
             consumers_[i]->start();
         }
+        router_->start_polling(polls_);
     } catch (...) {
         state_ = State::stopped;
         router_->stop();
@@ -310,7 +317,6 @@ void BrokerCore::start() {
         throw;
     }
     state_ = State::running;
-    router_->start_polling(polls_);
     for (auto& agent : agents_) agent.start();
     for (auto& runner : schedules_.runners()) runner.service().start();
     for (auto& upkeep : key_upkeep_) upkeep.service().start();
@@ -323,7 +329,7 @@ void BrokerCore::add_held_connections(std::size_t count) {
 }
 
 void BrokerCore::warn_about_full_server(const Error& refusal) {
-    const auto now = runtime::Time::clock::now();
+    const auto now = runtime_.timeline().now();
     if (now < next_full_server_warning_.load()) return;
     next_full_server_warning_ = now + full_server_warning_interval;
     const auto text = fmt::format(
@@ -341,7 +347,7 @@ bool BrokerCore::start_when_server_has_room() {
             if (error.cause() != ErrorCause::too_many_connections || state_ != State::starting)
                 throw;
             warn_about_full_server(error);
-            const auto retry_at = runtime::Time::clock::now() + std::chrono::seconds(1);
+            const auto retry_at = runtime::Deadline::after(std::chrono::seconds(1)).time();
             if (stop_requested_.wait(stop_requested_.descriptor(), retry_at) ||
                 state_ != State::starting)
                 return false;
@@ -393,16 +399,15 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
 // If the services do not end soon, aborts all calls to the database, so call it after everything
 // else that uses the database has stopped.
 void BrokerCore::stop_services() {
-    const auto deadline = runtime::Time::clock::now() + std::chrono::seconds(1);
+    const auto deadline = runtime::Deadline::after(std::chrono::seconds(1));
     std::vector<std::future<void>> signed_off;
     for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
     for (auto* service : component_->services()) service->request_stop();
     bool ended = retention_->service().wait(deadline);
     for (auto& upkeep : key_upkeep_) ended = ended && upkeep.service().wait(deadline);
     for (const auto* service : component_->services()) ended = ended && service->wait(deadline);
-    for (const auto& one : signed_off)
-        ended = ended && one.wait_until(deadline) == std::future_status::ready;
-    if (!ended) database_->set_shutdown_deadline(deadline);
+    for (const auto& one : signed_off) ended = ended && deadline.wait(one);
+    if (!ended) database_->set_shutdown_deadline(deadline.time());
     database_->close();
     for (auto& agent : agents_) agent.stop();
     retention_->service().stop();
@@ -446,8 +451,8 @@ void BrokerCore::stop_and_wait() {
     for (auto& runner : schedules_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
-    const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
-    database_->set_shutdown_deadline(deadline + release_timeout);
+    const auto deadline = runtime::Deadline::after(std::min(options_.grace, max_grace));
+    database_->set_shutdown_deadline(deadline.time() + release_timeout);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
     for (const auto& consumer : consumers_) consumer->release_unstarted();
     std::size_t released = 0;
@@ -461,7 +466,7 @@ void BrokerCore::stop_and_wait() {
     for (const auto& consumer : consumers_)
         consumer->wait_for_settlements(deadline + release_timeout);
     for (const auto& consumer : consumers_) consumer->admission().flush(deadline + release_timeout);
-    if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
+    if (claims_pending) database_->set_shutdown_deadline(runtime::Deadline::after({}).time());
     router_->stop();
     notifier_->finish();
     stop_services();
@@ -481,24 +486,19 @@ void BrokerCore::wake(std::string_view table, std::string_view queue) {
     if (started_) router_->wake(table, queue); // every subscription claims at startup anyway
 }
 
-void BrokerCore::wake() {
-    if (!started_) return;
-    for (const auto& consumer : consumers_) consumer->wake();
+// A poll that is under way may have read too early, so it has to end first.
+bool BrokerCore::catch_up(runtime::Deadline deadline) {
+    if (!runtime_.wait_until_idle(deadline)) return false;
+    for (const auto& [table, poll] : polls_) poll->send_all_questions();
+    if (!runtime_.wait_until_idle(deadline)) return false;
+    component_->catch_up();
+    return true;
 }
 
-// Consumers are checked one by one, so a handler may push a job to one that was already checked.
-// The second pass confirms that none was woken in the meantime.
-bool BrokerCore::is_quiet() const {
-    std::vector<consume::Consumer::WakeEpoch> first;
-    for (const auto& consumer : consumers_) {
-        const auto since = consumer->quiet_epoch();
-        if (!since) return false;
-        first.push_back(*since);
-    }
-    component_->catch_up();
-    return std::ranges::equal(consumers_, first, [](const auto& consumer, auto since) {
-        return consumer->quiet_epoch() == since;
-    });
+std::vector<runtime::Time> BrokerCore::next_scheduled_runs() {
+    std::vector<runtime::Time> times;
+    for (const auto& runner : schedules_.runners()) times.push_back(runner.next_run());
+    return times;
 }
 
 Health BrokerCore::health() const {

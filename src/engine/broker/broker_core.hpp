@@ -47,6 +47,8 @@ public:
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
     // Does the services' work on the calling thread.
     virtual void catch_up() = 0;
+    // When the services have work again, as far as the last catch_up() has seen.
+    [[nodiscard]] virtual std::vector<Timestamp> due_times() const = 0;
 };
 
 } // namespace broker
@@ -68,11 +70,14 @@ public:
     [[nodiscard]] bool is_called_by_handler() const;
     void request_stop() noexcept { stop_requested_.set(); }
     void wake(std::string_view table, std::string_view queue);
-    void wake(); // wakes all subscriptions
-    [[nodiscard]] bool has_started() const noexcept { return started_; }
-    // Whether there was a moment during the call when no job was due or in flight.
-    [[nodiscard]] bool is_quiet() const;
     [[nodiscard]] Health health() const;
+
+    // For TestBroker. All but state() are for the time after start().
+    [[nodiscard]] Health::State state() const noexcept { return state_; }
+    // Has the services do the work that the database holds for them now. Returns false at the deadline.
+    [[nodiscard]] bool catch_up(runtime::Deadline deadline);
+    [[nodiscard]] std::vector<runtime::Time> next_scheduled_runs(); // of each table; may be `never`
+    [[nodiscard]] const broker::Component& component() const noexcept { return *component_; }
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
@@ -129,7 +134,7 @@ private:
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
     admission::HolderLocks holder_locks_;
-    ThreadPool threads_;
+    ThreadPool threads_{"rowq-worker"};
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
     std::map<std::string, std::shared_ptr<history::Recorder>> recorders_; // by table

@@ -1,8 +1,8 @@
-// The poller ticks four times a second, however many subscriptions there are.
 #include "engine/broker/idle_poller.hpp"
 
 #include "engine/claim/schema_tracker.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/platform/threads.hpp"
 #include "storage/db/pool.hpp"
 
 #include <fmt/format.h>
@@ -22,9 +22,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// How often the poller looks after consumers that have jobs, or that want a poll before the next routine one.
 constexpr auto tick = 250ms;
 
-// Minimum interval between polls triggered by external writes.
+// Minimum interval between the starts of polls triggered by external writes.
 constexpr auto min_change_interval = 50ms;
 
 // A locked table must not delay the polls of the other tables.
@@ -70,39 +71,63 @@ void report_recovery(db::Database& database, Observer& observer) {
 
 IdlePoller::IdlePoller(
     const runtime::Runtime& runtime, db::Database& database, Observer& observer,
-    const Consumers& consumers, control::TablePolls tables,
-    std::unique_ptr<db::CommitWatcher> changes)
+    const Consumers& consumers)
     : database_(database),
       observer_(observer),
       consumers_(consumers),
-      tables_(std::move(tables)),
-      changes_(std::move(changes)),
-      next_tick_(Time::clock::now() + tick),
-      next_table_poll_(next_tick_ - tick + control::TablePoll::interval),
       statistics_(
           runtime, [this](Time) { return refresh_statistics(database_, consumers_, tables_); }),
-      polling_(runtime, [this](Time now) { return step(now); }) {
-    polling_.start(changes_ ? Time() : next_tick_);
+      polling_(runtime, [this](Time now) { return step(now); }) {}
+
+void IdlePoller::start(control::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes) {
+    tables_ = std::move(tables);
+    changes_ = std::move(changes);
+    next_tick_ = polling_.next_tick(tick);
+    next_table_poll_ = polling_.next_tick(control::TablePoll::interval);
+    if (changes_)
+        commit_watcher_ = platform::start_thread(
+            "rowq-commits", std::bind_front(&IdlePoller::watch_commits, this));
+    polling_.start(next_tick_);
 }
 
-// If commits can be watched, the step itself waits for one or for the next tick.
-IdlePoller::Time IdlePoller::step(Time now) {
-    bool notified = false;
-    if (changes_) {
-        const std::stop_callback end(polling_.stop_token(), [this] { stopped_.set(); });
-        notified = stopped_.wait(changes_->descriptor(), next_tick_);
-        if (polling_.stopping()) return runtime::never;
-        if (changes_->poll()) poll(Occasion::external_write);
-        now = Time::clock::now();
+void IdlePoller::stop() noexcept {
+    commit_watcher_ = {};
+    changes_.reset();
+    polling_.stop();
+    statistics_.stop();
+}
+
+void IdlePoller::start_ticking() noexcept {
+    if (!is_ticking_.exchange(true)) polling_.wake(polling_.next_tick(tick));
+}
+
+void IdlePoller::watch_commits(const std::stop_token& stop) {
+    const std::stop_callback end(stop, [this] { stopped_.set(); });
+    while (!stop.stop_requested()) {
+        if (changes_->poll()) {
+            has_external_write_ = true;
+            polling_.wake();
+        }
+        stopped_.wait(-1, runtime::Deadline::after(min_change_interval).time());
+        if (changes_->needs_poll())
+            stopped_.wait(
+                changes_->descriptor(),
+                runtime::Deadline::after(tick - min_change_interval).time());
+        else
+            stopped_.wait(changes_->descriptor());
     }
+}
+
+IdlePoller::Time IdlePoller::step(Time now) {
+    if (has_external_write_.exchange(false)) poll(Occasion::external_write);
     if (now >= next_tick_) {
-        while (next_tick_ <= now) next_tick_ += tick;
+        next_tick_ = polling_.next_tick(tick);
         for (const auto& consumer : consumers_) consumer->release_stale();
         report_recovery(database_, observer_);
         if (now < next_table_poll_) poll(Occasion::tick);
     }
     if (now >= next_table_poll_) {
-        while (next_table_poll_ <= now) next_table_poll_ += control::TablePoll::interval;
+        next_table_poll_ = polling_.next_tick(control::TablePoll::interval);
         ++polls_since_probe_;
         poll(Occasion::table_poll);
         if (was_read_only()) {
@@ -110,8 +135,13 @@ IdlePoller::Time IdlePoller::step(Time now) {
         }
         statistics_.start();
     }
-    if (!changes_) return next_tick_;
-    return notified ? now + min_change_interval : now;
+    is_ticking_ = false; // first, so that no claim between the check and the sleep goes unnoticed
+    const auto needs_tick = [&](const auto& one) {
+        return one->needs_attention_before(next_table_poll_ + tick);
+    };
+    if (std::ranges::none_of(consumers_, needs_tick)) return next_table_poll_;
+    is_ticking_ = true;
+    return next_tick_;
 }
 
 // Whether the server was read-only since the last probe. An idle broker has to ask, because it may
@@ -126,7 +156,9 @@ bool IdlePoller::was_read_only() {
         const auto answer = connection->try_run({calls, {.limits = {.response = 1s}}});
         if (!answer.error && answer.results.front().rows() > 0) pool->report_read_only();
     }
-    return pool->last_read_only() >= std::exchange(last_read_only_check_, Time::clock::now());
+    const auto& timeline = database_.timeline();
+    return timeline.from_real(pool->last_read_only()) >=
+           std::exchange(last_read_only_check_, timeline.now());
 }
 
 // When one subscription's poll is due, its statement also checks the table's other waiting queues.
@@ -138,7 +170,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
     const bool database_changed = occasion == Occasion::external_write;
     // By the text of their statement and, if that checks only one queue, by its name.
     std::map<std::pair<std::string_view, std::string_view>, Group> groups;
-    const auto now = platform::PollableFlag::Time::clock::now();
+    const auto now = database_.timeline().now();
     for (const auto& consumer : consumers_) {
         const auto request = consumer->poll_request();
         if (!request) {

@@ -21,12 +21,18 @@ using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 // reports when the pool has reconnected.
 class IdlePoller {
 public:
-    // `consumers` must outlive this object and not change. `changes` signals writes by other
-    // processes, and may be null.
+    // `consumers` must outlive this object and not change.
     IdlePoller(
         const runtime::Runtime& runtime, db::Database& database, Observer& observer,
-        const Consumers& consumers, control::TablePolls tables,
-        std::unique_ptr<db::CommitWatcher> changes);
+        const Consumers& consumers);
+
+    // `changes` signals writes by other processes, and may be null. Throws std::system_error if the system is out
+    // of threads.
+    void start(control::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes);
+    void stop() noexcept;
+    // Call after a claim, under any mutex. The poller then looks after the consumers several times a second, until
+    // none of them needs that.
+    void start_ticking() noexcept;
 
 private:
     struct Request {
@@ -39,6 +45,7 @@ private:
     enum class Occasion : std::uint8_t { tick, table_poll, external_write };
 
     [[nodiscard]] Time step(Time now);
+    void watch_commits(const std::stop_token& stop);
     [[nodiscard]] bool was_read_only();
     [[nodiscard]] std::vector<Requests> due_requests(Occasion occasion) const;
     void poll(Occasion occasion);
@@ -52,17 +59,20 @@ private:
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;
-    const control::TablePolls tables_;
+    control::TablePolls tables_;
     std::set<std::string_view> failing_tables_; // their last poll for due jobs has failed
     std::unique_ptr<db::CommitWatcher> changes_;
     platform::PollableFlag stopped_;
+    std::atomic<bool> has_external_write_ = false;
+    std::atomic<bool> is_ticking_ = false;
     const std::optional<sql::Statement> read_only_ = sql::dialect_for(database_.kind()).read_only();
-    Time last_read_only_check_ = Time::clock::now();
+    Time last_read_only_check_ = database_.timeline().now();
     unsigned polls_since_probe_ = 0;
     Time next_tick_;
     Time next_table_poll_;
     runtime::Service statistics_;
     runtime::Service polling_;
+    std::jthread commit_watcher_; // declared last, because it uses the other members
 };
 
 } // namespace rowq::detail::broker

@@ -50,17 +50,20 @@ public:
 
     // Goes on without a pause while it finds a full page of work, so it keeps up with publishers.
     void step() try {
-        const auto started = Time::clock::now();
+        const auto started = queue_.timeline.now();
         const bool promoted_many = promote_jobs() > upkeep_page / 2;
         delete_replaced_jobs();
-        due = Time::clock::now();
-        if (!promoted_many) due += std::clamp<Time::duration>(9 * (due - started), 50ms, 5s);
+        const auto ended = queue_.timeline.now();
+        const auto rest = promoted_many ? 0s : std::min<Time::duration>(9 * (ended - started), 5s);
+        rested_at = queue_.timeline.after_rest(rest);
+        due = promoted_many ? ended : std::max<Time>(rested_at, ended + 50ms);
     } catch (const Error& error) {
         report_upkeep_error(consumer_, error);
         due = runtime::never; // until the next poll
     }
 
     Time due = runtime::never; // of the next step; never while no job is deferred
+    Time rested_at;            // a poll that finds deferred jobs causes no step before this
 
 private:
     struct Promotion {
@@ -178,7 +181,7 @@ KeyUpkeep::KeyUpkeep(
 KeyUpkeep::~KeyUpkeep() = default;
 
 KeyUpkeep::Time KeyUpkeep::step(Time now) try {
-    if (!any_deferred_.poll().maintains()) return now + control::TablePoll::interval;
+    if (!any_deferred_.poll().maintains()) return service_.next_tick(control::TablePoll::interval);
     if (any_deferred_.is_due(now) || now >= next_own_poll_) {
         find_deferred_jobs();
         any_deferred_.repeat(&service_);
@@ -210,11 +213,8 @@ void KeyUpkeep::find_deferred_jobs() {
         found = queue_.database.read(calls, limits_);
     }
     for (std::size_t i = 0; i < queues_.size(); ++i) {
-        auto& due = queues_[i]->due;
-        if (found.empty() || found[i].rows() == 0)
-            due = runtime::never;
-        else if (due == runtime::never)
-            due = {};
+        const bool has_jobs = !found.empty() && found[i].rows() > 0;
+        queues_[i]->due = has_jobs ? queues_[i]->rested_at : runtime::never;
     }
 }
 

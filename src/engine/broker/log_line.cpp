@@ -1,5 +1,6 @@
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/log.hpp>
@@ -243,7 +244,7 @@ std::string format_log_line(LogFormat format, Timestamp time, const LogLine& lin
 
 void write_log(LogFormat format, const LogLine& line) noexcept try {
     static std::atomic<std::uint64_t> dropped = 0;
-    const auto now = Clock().now();
+    const auto now = detail::runtime::Timeline::real().wall_time();
     const auto earlier = dropped.exchange(0);
     std::string text;
     if (earlier > 0) { // the first newline ends a line that was cut off

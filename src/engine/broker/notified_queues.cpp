@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <random>
-
 namespace rowq::detail::broker {
 
 namespace {
@@ -23,16 +21,12 @@ std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
         "{}\n{}\n{}", queue.database.name(), queue.name, queue.plan.inspection.unfinished.text()));
 }
 
-std::uint64_t random_member_id() {
-    std::random_device random;
-    return std::uniform_int_distribution<std::uint64_t>()(random);
-}
-
 } // namespace
 
 NotifiedQueues::NotifiedQueues(
-    std::span<const std::unique_ptr<consume::Consumer>> consumers, notify::Notifier& notifier)
-    : notifier_(notifier), member_id_(random_member_id()) {
+    runtime::Timeline timeline, std::span<const std::unique_ptr<consume::Consumer>> consumers,
+    notify::Notifier& notifier)
+    : timeline_(std::move(timeline)), notifier_(notifier), member_id_(runtime::random_number()) {
     for (const auto& one : consumers)
         subscribers_.emplace(
             one.get(), Subscriber{
@@ -42,7 +36,7 @@ NotifiedQueues::NotifiedQueues(
 
 void NotifiedQueues::receive(std::span<const db::Notification> notifications) {
     std::map<consume::Consumer*, bool> turns; // of the consumers that may have new jobs
-    const auto now = notify::Rota::Time::clock::now();
+    const auto now = timeline_.now();
     std::unique_lock lock(mutex_);
     for (const auto& [channel, payload] : notifications) {
         const auto announcement =
@@ -76,7 +70,7 @@ void NotifiedQueues::wake_all() {
 void NotifiedQueues::announce(consume::Consumer& consumer, bool is_free) {
     const std::lock_guard lock(mutex_);
     auto& its = subscribers_.at(&consumer);
-    if (its.rota_id && its.rota.must_announce(is_free, notify::Rota::Time::clock::now()))
+    if (its.rota_id && its.rota.must_announce(is_free, timeline_.now()))
         notifier_.announce({*its.rota_id, member_id_, is_free, its.rota.is_new()});
 }
 

@@ -4,6 +4,7 @@
 #include "engine/consume/consumer.hpp"
 #include "engine/notify/notifier.hpp"
 #include "engine/notify/rota.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <map>
 #include <mutex>
@@ -16,7 +17,8 @@ class NotifiedQueues {
 public:
     // The consumers and the notifier must outlive this object.
     NotifiedQueues(
-        std::span<const std::unique_ptr<consume::Consumer>> consumers, notify::Notifier& notifier);
+        runtime::Timeline timeline, std::span<const std::unique_ptr<consume::Consumer>> consumers,
+        notify::Notifier& notifier);
 
     void receive(std::span<const db::Notification> notifications);
     // Call when notifications may have been missed.
@@ -33,6 +35,7 @@ private:
 
     void announce(consume::Consumer& consumer, bool is_free);
 
+    const runtime::Timeline timeline_;
     notify::Notifier& notifier_;
     const std::uint64_t member_id_;
     std::mutex mutex_; // guards the rotas, and is never held during a call to a consumer

@@ -30,7 +30,7 @@ bool RepeatedErrors::is_relevant(const Event& event) const noexcept {
 }
 
 void RepeatedErrors::on(const Event& event) noexcept {
-    if (is_relevant(event)) return on(event, Time::clock::now());
+    if (is_relevant(event)) return on(event, timeline_.now());
     next_->on(event);
 }
 

@@ -3,6 +3,8 @@
 // repeat an earlier one are marked, and logs leave them out.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <rowq/observer.hpp>
 
 #include <atomic>
@@ -21,7 +23,7 @@ namespace rowq::detail::broker {
 // one error. An error about a job is never a repeat, because it tells which job may run again. Thread safe.
 class RepeatedErrors final : public Observer {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     static constexpr std::chrono::minutes reminder_interval{5};
     // An error that comes back after this long is new. The time exceeds the default statement timeout.
@@ -29,7 +31,8 @@ public:
     // A write that succeeds this long after the last error ends an outage. The time exceeds the backoff of claims.
     static constexpr std::chrono::seconds recovered_after{5};
 
-    explicit RepeatedErrors(std::shared_ptr<Observer> next) : next_(std::move(next)) {}
+    RepeatedErrors(std::shared_ptr<Observer> next, runtime::Timeline timeline)
+        : next_(std::move(next)), timeline_(std::move(timeline)) {}
 
     void on(const Event& event) noexcept override;
     void on(const Event& event, Time now) noexcept;
@@ -48,6 +51,7 @@ private:
     void forget_all();
 
     const std::shared_ptr<Observer> next_;
+    const runtime::Timeline timeline_;
     std::atomic<bool> in_outage_ = false;  // lets the events of jobs avoid the mutex
     std::mutex mutex_;                     // guards series_
     std::map<std::string, Series> series_; // by the error's text, which is empty for an outage

@@ -21,9 +21,9 @@ constexpr std::int64_t pruned_page_rows = 500;
 constexpr std::chrono::milliseconds pruning_lock_timeout{500};
 
 // Shortens a wait by up to half, so that processes that started together do not prune together.
-runtime::Time after_jittered(std::chrono::steady_clock::duration wait) {
-    return runtime::Time::clock::now() + wait -
-           std::chrono::duration_cast<runtime::Time::duration>(wait * (random_jitter() / 2));
+runtime::Time after_jittered(const runtime::Timeline& timeline, runtime::Duration wait) {
+    return timeline.now() + wait -
+           std::chrono::duration_cast<runtime::Time::duration>(wait * (timeline.jitter() / 2));
 }
 
 } // namespace
@@ -32,7 +32,7 @@ runtime::Time after_jittered(std::chrono::steady_clock::duration wait) {
 // statement reads many rows. Not thread safe.
 class Retention::Pruner {
 public:
-    using Duration = std::chrono::steady_clock::duration;
+    using Duration = runtime::Duration;
 
     // `state` is done or dead. Throws `invalid_config` if the subscription cannot prune such jobs.
     // The consumer must outlive the pruner.
@@ -148,7 +148,7 @@ Retention::Pruner::Progress Retention::Pruner::step() {
 Retention::Retention(
     const runtime::Runtime& runtime, const Consumers& consumers, const control::TablePolls& polls)
     : service_(runtime, [this](runtime::Time now) { return step(now); }) {
-    const auto first = after_jittered(std::chrono::seconds(1));
+    const auto first = after_jittered(service_.timeline(), std::chrono::seconds(1));
     for (const auto& consumer : consumers) {
         const auto& options = *consumer->config().options;
         for (const auto& [state, age] :
@@ -166,33 +166,33 @@ Retention::~Retention() = default;
 runtime::Time Retention::step(runtime::Time now) {
     for (const auto& one : pruners_) {
         if (!one->poll->maintains())
-            one->due = std::max(one->due, now + control::TablePoll::interval);
+            one->due = std::max(one->due, service_.next_tick(control::TablePoll::interval));
     }
     auto& pruner = **std::ranges::min_element(pruners_, {}, &Pruner::due);
     if (now < pruner.due) return pruner.due;
-    const auto rest = prune(pruner, now);
-    return runtime::Time::clock::now() + rest;
+    return prune(pruner, now);
 }
 
 // Works half of the time while there are jobs to delete, and a tenth while it only searches.
-runtime::Time::duration Retention::prune(Pruner& pruner, runtime::Time started) const {
+runtime::Time Retention::prune(Pruner& pruner, runtime::Time started) const {
     constexpr std::chrono::seconds max_rest{1}, max_wait_after_error{30};
     try {
         const auto [deleted, finished] = pruner.step();
-        const auto now = runtime::Time::clock::now();
-        pruner.due = finished ? after_jittered(pruner.interval()) : now;
-        return std::min<Pruner::Duration>((now - started) * (deleted > 0 ? 1 : 9), max_rest);
+        const auto now = service_.timeline().now();
+        pruner.due = finished ? after_jittered(service_.timeline(), pruner.interval()) : now;
+        return service_.timeline().after_rest(
+            std::min<Pruner::Duration>((now - started) * (deleted > 0 ? 1 : 9), max_rest));
     } catch (...) {
         const auto error = pruner.reporter().to_error(std::current_exception(), "pruning");
-        pruner.due = runtime::Time::clock::now(); // lets the other pruners go first
+        pruner.due = service_.timeline().now(); // lets the other pruners go first
         const bool contended = error.cause() == ErrorCause::lock_not_available ||
                                error.cause() == ErrorCause::conflict;
-        if (service_.stopping() || contended) return max_rest;
+        if (service_.stopping() || contended) return service_.timeline().now() + max_rest;
         pruner.reporter().report_error(error);
     }
-    pruner.due =
-        after_jittered(std::min<Pruner::Duration>(pruner.interval(), max_wait_after_error));
-    return max_rest;
+    pruner.due = after_jittered(
+        service_.timeline(), std::min<Pruner::Duration>(pruner.interval(), max_wait_after_error));
+    return service_.timeline().now() + max_rest;
 }
 
 } // namespace rowq::detail::broker

@@ -29,8 +29,8 @@ private:
     class Pruner;
 
     [[nodiscard]] runtime::Time step(runtime::Time now);
-    // Returns how long to rest.
-    [[nodiscard]] runtime::Time::duration prune(Pruner& pruner, runtime::Time started) const;
+    // Returns when to go on.
+    [[nodiscard]] runtime::Time prune(Pruner& pruner, runtime::Time started) const;
 
     std::vector<std::unique_ptr<Pruner>> pruners_;
     runtime::Service service_;

@@ -134,6 +134,8 @@ namespace {
 
 constexpr std::chrono::minutes pruning_interval{1};
 constexpr std::chrono::seconds history_pruning_interval{10};
+// Pruning comes this long after a poll, so that the two can take turns on one connection.
+constexpr std::chrono::milliseconds between_polls{600};
 
 // The statements give up soon, to free their connections and to try again on other ones.
 db::RunOptions agent_limits(const db::Database& database) {
@@ -244,7 +246,8 @@ TableAgent::TableAgent(
               const auto send = [&](const auto& tables) { send_heartbeat(tables, now); };
               if (!attempt("write a heartbeat", send)) return runtime::never;
               write_lease(now);
-              return next_tick(300ms);
+              // The next reading of the directives wakes this service sooner, unless it fails.
+              return now + control::sync_interval + control::TablePoll::max_delay;
           }),
       pruning_(runtime, [this](Time now) { return prune(now); }),
       keeping_history_(runtime, [this](Time now) { return keep_history(now); }),
@@ -288,13 +291,6 @@ void TableAgent::stop() noexcept {
         service->stop();
 }
 
-TableAgent::Time TableAgent::next_tick(std::chrono::milliseconds phase) const {
-    const auto now = Time::clock::now();
-    const auto since_last =
-        (now - started_at_ + control::sync_interval - phase) % control::sync_interval;
-    return now + (control::sync_interval - since_last);
-}
-
 void TableAgent::read_directives(Time now) try {
     if (start_ != Start::done && waits_for_restore()) return;
     if (!available_ && now >= next_search_) {
@@ -310,13 +306,13 @@ void TableAgent::read_directives(Time now) try {
     requests_->store(std::move(directives.requests), directives_.asked_at());
     if (!has_control_tables()) {
         requests_->set_tables(std::make_shared<const control::SharedState>(shared_));
-        heartbeats_.wake();
         keeping_history_.wake();
-        pruning_.wake(next_tick(600ms));
+        pruning_.wake(now + between_polls);
     }
-    interrupting_.wake(has_requests ? now : now + control::max_request_age);
+    interrupting_.wake();
     if (has_requests) completing_.wake();
     apply(directives);
+    heartbeats_.wake();
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
     available_ = false;
@@ -384,9 +380,9 @@ TableAgent::Time TableAgent::interrupt_cancelled_jobs(Time now) {
 // Takes the requests in turn, so that those that keep failing do not starve the others, and limits
 // the time, because thousands may wait for jobs in flight.
 void TableAgent::complete_requests(const control::SharedState& tables) {
-    const auto deadline = Time::clock::now() + 250ms;
+    const auto deadline = runtime::Deadline::after(250ms);
     const auto requests = requests_->known();
-    for (auto left = requests->size(); left > 0 && Time::clock::now() < deadline; --left)
+    for (auto left = requests->size(); left > 0 && !deadline.has_passed(); --left)
         complete((*requests)[next_request_++ % requests->size()], tables);
 }
 
@@ -440,7 +436,7 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
         worker.subscriptions, [](const auto& one) { return !one.running.empty(); });
     if (!is_due && !runs_jobs && status == last_status_) return;
 
-    worker.heartbeat_at = as_wall_time(Time::clock::now());
+    worker.heartbeat_at = as_wall_time(queue_.timeline.now());
     if (is_due) collect_counters();
     try {
         tables.report(worker, unreported_);
@@ -451,7 +447,7 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     unreported_.clear();
     last_status_ = std::move(status);
     // The margin keeps it from missing its tick.
-    if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 100ms;
+    if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 500ms;
 }
 
 // A process that is about to end must neither wait for a holder nor make others wait. Under row-level
@@ -477,7 +473,9 @@ TableAgent::Time TableAgent::keep_history(Time now) {
         // Each attempt puts an error into the server's log. A full disk, however, calls for pruning.
         if (control::is_unavailable(*error)) return now + search_interval;
     }
-    if (now < next_history_pruning_ || !directives_.poll().maintains()) return next_tick(600ms);
+    const Time next_flush = keeping_history_.next_tick(control::sync_interval);
+    if (!directives_.poll().maintains()) return next_flush;
+    if (now < next_history_pruning_) return std::min(next_flush, next_history_pruning_);
     bool has_more = false;
     attempt("prune the history", [&](const auto&) {
         try {
@@ -487,10 +485,10 @@ TableAgent::Time TableAgent::keep_history(Time now) {
                 throw; // the first record reports a missing table
         }
     });
-    if (!has_more) next_history_pruning_ = now + history_pruning_interval;
-    const Time end = Time::clock::now();
-    return has_more ? end + (end - now)
-                    : next_tick(600ms); // leaves the connection free for half of the time
+    // A backlog leaves the connection free for half of the time.
+    if (has_more) return queue_.timeline.after_rest(queue_.timeline.now() - now);
+    next_history_pruning_ = keeping_history_.next_tick(history_pruning_interval) + between_polls;
+    return next_flush;
 }
 
 std::string TableAgent::history_problem() const {
@@ -524,8 +522,8 @@ void TableAgent::collect_counters() {
 TableAgent::Time TableAgent::prune(Time now) {
     if (!has_control_tables()) return runtime::never;
     if (now < next_pruning_) return next_pruning_;
-    if (!directives_.poll().maintains()) return next_tick(600ms);
-    next_pruning_ = now + pruning_interval;
+    if (!directives_.poll().maintains()) return pruning_.next_tick(control::sync_interval);
+    next_pruning_ = pruning_.next_tick(pruning_interval) + between_polls;
     attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
     attempt("delete the old usage of limits", [&](const auto&) {
         control::LimitStore store(queue_.database, table_name(), statement_limits_);

@@ -57,7 +57,7 @@ private:
 // Limits fail closed: if they can no longer be read, the last known ones stay. Not thread safe.
 class LimitAgent {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // `consumers` is not empty, and outlives the agent.
     LimitAgent(
@@ -140,9 +140,6 @@ private:
     [[nodiscard]] std::string history_problem() const;
     [[nodiscard]] Time prune(Time now);
 
-    // The next of the times that are `phase` after the start and whole intervals apart. Different
-    // phases let the services take turns on one connection.
-    [[nodiscard]] Time next_tick(std::chrono::milliseconds phase) const;
     // Runs `work` if there are control tables, and returns whether there are. Reports its error,
     // once for each `action`.
     bool attempt(
@@ -156,7 +153,7 @@ private:
     const std::shared_ptr<control::CancelRequests> requests_ =
         std::make_shared<control::CancelRequests>();
     history::Recorder& recorder_ = *consumers_.front()->config().recorder;
-    Time started_at_ = Time::clock::now();
+    Time started_at_ = queue_.timeline.now();
     std::atomic<bool> stopping_ = false;
     std::mutex warned_mutex_;
     std::set<std::string_view> warned_;

@@ -30,13 +30,13 @@ void wake_process(std::string_view table, std::string_view queue) {
 namespace broker {
 
 WakeRouter::WakeRouter(
-    runtime::Runtime runtime, db::Database& database, Observer& observer,
+    const runtime::Runtime& runtime, db::Database& database, Observer& observer,
     const Consumers& consumers, notify::Notifier& notifier)
-    : runtime_(std::move(runtime)),
-      database_(database),
+    : database_(database),
       observer_(observer),
       consumers_(consumers),
-      notified_(consumers, notifier) {
+      notified_(runtime.timeline(), consumers, notifier),
+      poller_(runtime, database, observer, consumers) {
     for (const auto& consumer : consumers_)
         queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
 }
@@ -61,7 +61,7 @@ void WakeRouter::listen() {
         observer_.on({.kind = Event::Kind::error, .text = error.what(), .error = &error});
     };
     listener_ = std::make_unique<notify::Listener>(
-        runtime_, database_, channels, interval,
+        database_, channels, interval,
         notify::Listener::Callbacks{
             .received = [this](auto notifications) { notified_.receive(notifications); },
             .reconnected = [this] { notified_.wake_all(); },
@@ -82,12 +82,11 @@ void WakeRouter::fall_back_to_polling(std::string_view warning) const {
 }
 
 void WakeRouter::start_polling(const control::TablePolls& tables) {
-    poller_ = std::make_unique<IdlePoller>(
-        runtime_, database_, observer_, consumers_, tables, std::move(changes_));
+    poller_.start(tables, std::move(changes_));
 }
 
 void WakeRouter::stop() {
-    poller_.reset();
+    poller_.stop();
     listener_.reset();
     auto& active = db::process_local<ActiveRouters>();
     const std::lock_guard lock(active.mutex);

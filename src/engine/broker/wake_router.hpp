@@ -16,7 +16,7 @@ namespace rowq::detail::broker {
 class WakeRouter {
 public:
     WakeRouter(
-        runtime::Runtime runtime, db::Database& database, Observer& observer,
+        const runtime::Runtime& runtime, db::Database& database, Observer& observer,
         const Consumers& consumers, notify::Notifier& notifier);
     ~WakeRouter() { stop(); }
 
@@ -28,13 +28,13 @@ public:
 
     // An empty `queue` means all queues of the table. Thread safe.
     void wake(std::string_view table, std::string_view queue) const;
+    [[nodiscard]] IdlePoller& poller() noexcept { return poller_; }
     [[nodiscard]] NotifiedQueues& notified() noexcept { return notified_; }
 
 private:
     void watch_changes();
     void fall_back_to_polling(std::string_view warning) const;
 
-    const runtime::Runtime runtime_;
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;
@@ -42,7 +42,7 @@ private:
     // The consumers by table and queue name.
     std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
     std::unique_ptr<db::CommitWatcher> changes_; // moved to poller_ by start_polling()
-    std::unique_ptr<IdlePoller> poller_;
+    IdlePoller poller_;
     std::unique_ptr<notify::Listener> listener_;
 };
 

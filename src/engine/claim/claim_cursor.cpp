@@ -114,14 +114,15 @@ SharedClaimCursor::Scan::Scan(SharedClaimCursor& cursor, const Filter& filter)
     : cursor_(cursor.enabled_ && !filter.key ? &cursor : nullptr), filter_(filter) {
     if (cursor_ == nullptr) return;
     const std::lock_guard lock(cursor.mutex_);
-    start_ = cursor.state_.begin(Time::clock::now());
+    start_ = cursor.state_.begin(cursor.queue_.timeline.now());
 }
 
-void SharedClaimCursor::Scan::finish(Cursor last, bool full, Time reached) noexcept {
+void SharedClaimCursor::Scan::finish(Cursor last, bool full, std::optional<Time> reached) noexcept {
     auto* const cursor = std::exchange(cursor_, nullptr);
     if (cursor == nullptr) return;
     const std::lock_guard lock(cursor->mutex_);
-    cursor->state_.finish(start_, std::move(last), full, reached);
+    cursor->state_.finish(
+        start_, std::move(last), full, reached ? *reached : cursor->queue_.timeline.now());
     cursor->schedule_probe();
 }
 
@@ -139,7 +140,7 @@ bool SharedClaimCursor::is_bloated() noexcept {
 void SharedClaimCursor::schedule_probe() noexcept {
     if (state_.next_probe() >= scheduled_) return;
     scheduled_ = state_.next_probe();
-    // A running broker has its timer thread, so this cannot fail.
+    // A running broker has a thread for its services, so this cannot fail.
     if (enabled_ && queue_.plan.probe && on_due_) probing_.start(scheduled_);
 }
 
@@ -161,7 +162,7 @@ SharedClaimCursor::Time SharedClaimCursor::probe(Time now) {
             calls = {
                 query::bind(*plan.entries_read, {}), calls[0], query::bind(*plan.entries_read, {})};
         const auto work = [&](db::Transaction& transaction) {
-            now = Time::clock::now(); // without the wait for a connection
+            now = queue_.timeline.now(); // without the wait for a connection
             return transaction.finish(calls);
         };
         const auto results = queue_.database.transact(work, claim_limits);
@@ -171,12 +172,12 @@ SharedClaimCursor::Time SharedClaimCursor::probe(Time now) {
             return as_integer(results[i].at(0, 0)).value_or(0);
         };
         bloated = plan.entries_read ? entries(2) - entries(0) >= many_entries
-                                    : Time::clock::now() - now > ClaimCursor::interval;
+                                    : queue_.timeline.now() - now > ClaimCursor::interval;
     } catch (const std::exception&) {
         first.reset(); // claims search the head again, and report the error if it persists
     }
     lock.lock();
-    const bool is_due = state_.finish_probe(std::move(first), bloated, now, Time::clock::now());
+    const bool is_due = state_.finish_probe(std::move(first), bloated, now, queue_.timeline.now());
     const Time next = scheduled_ = state_.next_probe();
     lock.unlock();
     if (is_due) on_due_();

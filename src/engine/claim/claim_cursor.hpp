@@ -29,7 +29,7 @@ namespace rowq::detail::claim {
 // Uses no I/O and no clock. Not thread safe. Claims may overlap; follow each begin() with finish().
 class ClaimCursor {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // Time between rescans, unless they are slow. Bounds how long a job that is inserted before the
     // cursor without a notification can be overtaken by later jobs.
@@ -114,8 +114,8 @@ public:
         [[nodiscard]] const Filter& filter() const noexcept { return filter_; }
         // Whether another claim must search the head before the subscription may idle.
         [[nodiscard]] bool is_partial() const noexcept { return start_.after && !start_.is_probed; }
-        // See ClaimCursor::finish(). Only the first call counts.
-        void finish(Cursor last, bool full = true, Time reached = Time::clock::now()) noexcept;
+        // See ClaimCursor::finish(). `reached` defaults to now. Only the first call counts.
+        void finish(Cursor last, bool full = true, std::optional<Time> reached = {}) noexcept;
 
     private:
         SharedClaimCursor* cursor_; // null if there is nothing to record

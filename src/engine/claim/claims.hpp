@@ -91,7 +91,9 @@ struct ClaimResult {
     bool full = false;                                // more jobs may be due, so claim again
     bool blocked = false; // jobs were skipped for locks that our in-flight jobs may hold
     // Set if due jobs were held back: claim again by this time.
-    std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
+    std::optional<runtime::Time> rescan_at = {};
+    // Set if a limit has done so: when it should have room. A rescan comes sooner, in case something changes.
+    std::optional<runtime::Time> limited_until = {};
 };
 
 inline constexpr std::chrono::milliseconds max_outcome_wait{100};

@@ -1,12 +1,14 @@
 #include "engine/claim/disconnect_monitor.hpp"
 
 #include "foundation/platform/socket_options.hpp"
+#include "foundation/platform/threads.hpp"
 
 #include <utility>
 
 namespace rowq::detail::claim {
 
-DisconnectMonitor::DisconnectMonitor() : thread_([this] { run(); }) {}
+DisconnectMonitor::DisconnectMonitor()
+    : thread_(platform::start_thread("rowq-hang-ups", [this] { run(); })) {}
 
 DisconnectMonitor::~DisconnectMonitor() { stop(); }
 

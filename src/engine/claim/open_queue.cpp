@@ -138,7 +138,7 @@ Opened open_queue(
     if (queue.table.sharded()) {
         // Citus plans every statement again, which costs as much as claiming 150 jobs.
         queue.claim_cost = 4;
-        queue.gate = std::make_shared<TableLockGate>(int{all_shards.size() / 4});
+        queue.gate = std::make_shared<TableLockGate>(queue.timeline, int{all_shards.size() / 4});
         // A node that hangs must leave time to renew the leases on the others.
         const auto timeout = std::clamp<std::chrono::milliseconds>(
             queue.lease / 6, std::chrono::seconds(1), std::chrono::seconds(10));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/claim/table_lock_gate.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "model/table/description.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/database.hpp"
@@ -78,8 +79,9 @@ struct Queue {
     std::chrono::milliseconds lease;
     std::size_t batch; // maximum number of jobs per handler call
     sql::QueuePlan plan;
+    runtime::Timeline timeline = database.timeline();
     // Shared by all of the broker's subscriptions to this table.
-    std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
+    std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>(timeline);
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
     std::shared_ptr<query::ShardMap> shards = std::make_shared<query::ShardMap>(database, table);

@@ -44,7 +44,7 @@ void SchemaTracker::refresh_indexes(const Queue& queue) {
 void SchemaTracker::poll_missing_indexes(const Queue& queue) {
     auto due = next_index_poll_.load();
     if (due == Time::max()) return;
-    const auto now = Time::clock::now();
+    const auto now = queue.timeline.now();
     if (now >= due && next_index_poll_.compare_exchange_strong(due, now + catalog_poll_interval))
         refresh_indexes(queue);
 }
@@ -52,11 +52,11 @@ void SchemaTracker::poll_missing_indexes(const Queue& queue) {
 void SchemaTracker::refresh_columns(const Queue& queue) {
     if (dead_letter_.empty() || queue.table.moves_dead_letters_to_queue()) return;
     const std::lock_guard lock(mutex_);
-    if (Time::clock::now() < next_column_read_) return;
+    if (queue.timeline.now() < next_column_read_) return;
     const auto rows = try_read_catalog(queue, queue.dialect.catalog_columns(queue.table));
     if (!rows) {
         // Pause catalog reads, so that in an outage each dead letter does not wait for a timeout.
-        next_column_read_ = Time::clock::now() + catalog_poll_interval;
+        next_column_read_ = queue.timeline.now() + catalog_poll_interval;
         return;
     }
     auto current = sql::read_catalog(rows->values, rows->columns, {}, 0);
@@ -82,7 +82,7 @@ void SchemaTracker::regenerate(const Queue& queue) const {
 void SchemaTracker::schedule_index_poll(const Queue& queue) {
     const bool missing = queue.dialect.index_features().hints &&
                          !sql::index_advice(queue.dialect, queue.table, catalog_).empty();
-    next_index_poll_ = missing ? Time::clock::now() + catalog_poll_interval : Time::max();
+    next_index_poll_ = missing ? queue.timeline.now() + catalog_poll_interval : Time::max();
 }
 
 } // namespace rowq::detail::claim

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "engine/claim/queue.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -35,7 +36,7 @@ public:
     }
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     void regenerate(const Queue& queue) const;
     void schedule_index_poll(const Queue& queue);

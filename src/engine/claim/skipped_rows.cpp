@@ -66,7 +66,7 @@ bool SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     constexpr std::chrono::milliseconds retry_spacing{100};
     constexpr std::size_t max_entries = 100'000;
 
-    const auto now = Time::clock::now();
+    const auto now = queue_.timeline.now();
     std::unique_lock lock(mutex_);
     if (entries_.size() >= max_entries)
         std::erase_if(entries_, [&](const auto& old) { return old.second.retry_at <= now; });
@@ -81,7 +81,7 @@ bool SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
 }
 
 std::vector<Id> SkippedRows::ids() const {
-    const auto now = Time::clock::now();
+    const auto now = queue_.timeline.now();
     const std::lock_guard lock(mutex_);
     std::vector<Id> skipped;
     if (last_retry_at_ <= now) return skipped;
@@ -92,7 +92,7 @@ std::vector<Id> SkippedRows::ids() const {
 }
 
 std::map<Id, std::string> SkippedRows::reasons(std::size_t limit) const {
-    const auto since = Time::clock::now() - std::chrono::seconds(5); // a retry waits for a poll
+    const auto since = queue_.timeline.now() - std::chrono::seconds(5); // a retry waits for a poll
     const std::lock_guard lock(mutex_);
     std::map<Id, std::string> found;
     for (const auto& [id, entry] : entries_) {
@@ -116,7 +116,7 @@ void SkippedRows::exclude_from(Inputs& inputs) const {
 
 bool SkippedRows::empty() const {
     const std::lock_guard lock(mutex_);
-    return last_retry_at_ <= Time::clock::now();
+    return last_retry_at_ <= queue_.timeline.now();
 }
 
 } // namespace rowq::detail::claim

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/claim/queue.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <chrono>
 #include <functional>
@@ -37,7 +38,7 @@ public:
     void exclude_from(Inputs& inputs) const;
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     struct Entry {
         Time retry_at;
         std::string error; // empty until one has been reported

@@ -1,6 +1,8 @@
 // A circuit breaker for tables that are blocked by a table-level lock, as during ALTER TABLE.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <rowq/error.hpp>
 
 #include <atomic>
@@ -17,7 +19,8 @@ namespace rowq::detail::claim {
 class TableLockGate {
 public:
     // Ignores `tolerance` lock timeouts in a row, for a table whose shards are locked separately.
-    explicit TableLockGate(int tolerance = 0) noexcept : tolerance_(tolerance) {}
+    explicit TableLockGate(runtime::Timeline timeline, int tolerance = 0) noexcept
+        : timeline_(std::move(timeline)), tolerance_(tolerance) {}
 
     // Runs `work`, which accesses the table, and propagates its exceptions. While the gate is
     // closed, throws `lock_not_available` without running it.
@@ -31,7 +34,7 @@ public:
                 "not attempted: a recent statement on the table was blocked by a lock",
                 std::move(details));
         }
-        const auto started = Time::clock::now();
+        const auto started = timeline_.now();
         try {
             auto result = work();
             record_unlocked();
@@ -47,7 +50,7 @@ public:
 
     [[nodiscard]] bool closed() const noexcept {
         const auto until = closed_until_.load();
-        return until != Time::min() && until > Time::clock::now();
+        return until != Time::min() && until > timeline_.now();
     }
 
     // Whether the most recent claim or renewal found the table locked.
@@ -56,14 +59,14 @@ public:
     // Returns true once for each table lock that lasts longer than `long_lock`.
     [[nodiscard]] bool should_warn() noexcept {
         const auto since = locked_since_.load();
-        return since != Time::min() && Time::clock::now() - since > long_lock &&
+        return since != Time::min() && timeline_.now() - since > long_lock &&
                !warned_.exchange(true);
     }
 
     static constexpr std::chrono::seconds long_lock{5};
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     static constexpr std::chrono::milliseconds pause{100};
     // If the one caller probing the locked table takes longer than this, another may try.
@@ -72,13 +75,13 @@ private:
     [[nodiscard]] bool admit() noexcept {
         auto until = closed_until_.load();
         if (until == Time::min()) return true;
-        const auto now = Time::clock::now();
+        const auto now = timeline_.now();
         return until <= now && closed_until_.compare_exchange_strong(until, now + max_wait);
     }
     void record_locked(Time since) noexcept {
         if (!locked() && ++timeouts_ <= tolerance_) return;
         if (!locked()) locked_since_ = since;
-        closed_until_ = Time::clock::now() + pause;
+        closed_until_ = timeline_.now() + pause;
     }
     void record_unlocked() noexcept {
         if (timeouts_ != 0) timeouts_ = 0;
@@ -88,6 +91,7 @@ private:
         closed_until_ = Time::min();
     }
 
+    const runtime::Timeline timeline_;
     const int tolerance_;
     std::atomic<int> timeouts_{0};
     std::atomic<Time> closed_until_{Time::min()};

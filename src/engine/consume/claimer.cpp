@@ -52,7 +52,7 @@ void Claimer::check_readiness() {
 
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     if (config_.options->readiness_check) check_readiness();
-    const Time sent = Time::clock::now();
+    const Time sent = queue_.timeline.now();
     const admission::Admission::Request request{
         claim.limit,
         shutdown_,
@@ -68,7 +68,8 @@ Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settle
         reporter_.report(
             {.kind = Event::Kind::claimed,
              .count = result.jobs.size(),
-             .claim_time = std::chrono::duration_cast<Job::Duration>(Time::clock::now() - sent)});
+             .claim_time =
+                 std::chrono::duration_cast<Job::Duration>(queue_.timeline.now() - sent)});
     return result;
 } catch (...) {
     return claim_errors_.claim_failed(reporter_.to_error(std::current_exception(), "claim"));
@@ -78,12 +79,17 @@ std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) 
     const int max_attempts = queue_.table.claims_count_attempts()
                                  ? queue_.table.attempt_limits().of(held->content.kind)
                                  : AttemptLimits::unlimited;
-    return std::make_shared<Job>(std::move(held), config_.table, max_attempts, completer_handle_);
+    if (queue_.table.has(Role::started_at)) held->content.claimed_at = queue_.clock.now();
+    return std::make_shared<Job>(
+        std::move(held), config_.table, max_attempts, completer_handle_, queue_.timeline);
 }
 
 Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed) {
     Scheduler::ClaimResult result{
-        .full = claimed.full, .blocked = claimed.blocked, .rescan_at = claimed.rescan_at};
+        .full = claimed.full,
+        .blocked = claimed.blocked,
+        .rescan_at = claimed.rescan_at,
+        .limited_until = claimed.limited_until};
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
         auto job = make_job(std::move(held));

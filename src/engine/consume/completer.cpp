@@ -47,7 +47,7 @@ Completer::Completer(
 std::optional<Completer::Chained> Completer::complete(std::span<Execution> executions) {
     std::vector<claim::FinishedJob> batch;
     bool flush_now = false;
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     for (auto& execution : executions) {
         if (!execution.decision) continue;
         Job& job = *execution.job;
@@ -79,9 +79,9 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
 // attempt: if the next job crashed the process first, this finished job would be dead-lettered.
 void Completer::wait_for_commit(const Job& job) const {
     if (config_.options->sync_settle)
-        job.wait_until_settled(Time::clock::now() + queue_.lease);
+        job.wait_until_settled(runtime::Deadline::after(queue_.lease));
     else if (config_.policies.of(job.content).is_last(job.counted_attempt()))
-        job.wait_until_settled(Time::clock::now() + std::chrono::seconds(1));
+        job.wait_until_settled(runtime::Deadline::after(std::chrono::seconds(1)));
 }
 
 void Completer::settle_owned(
@@ -113,7 +113,7 @@ void Completer::settle(
     auto held = job.take(decision, std::move(callback));
     if (!held) throw report_revoked(job);
     const auto advice = listener_.on_settling(job, caller);
-    Unsent unsent{job.shared_from_this(), std::move(held)};
+    Unsent unsent{job.shared_from_this(), std::move(held), queue_.timeline.now()};
     unsent.may_wait = advice.may_wait && !is_awaited;
     if (caller == Caller::waits) return end(std::move(unsent), advice.flush_now);
     end_without_waiting(std::move(unsent));
@@ -140,7 +140,7 @@ void Completer::drop(Job& job) noexcept {
     auto held = job.take(decision);
     if (!held) return;
     listener_.on_settling(job, Caller::continues);
-    end_without_waiting({job.shared_from_this(), std::move(held)});
+    end_without_waiting({job.shared_from_this(), std::move(held), queue_.timeline.now()});
 }
 
 Decision Completer::reviewed(Job& job, const Decision& decision, Time since) noexcept {
@@ -205,11 +205,11 @@ void Completer::release(const JobList& jobs) noexcept {
     for (const auto& job : jobs) send(prepare(as_job(job), as_job(job).take({})), false);
 }
 
-std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
+std::size_t Completer::revoke(const JobList& jobs, runtime::Deadline deadline) {
     claims_.abandon();
     std::vector<Unsent> taken;
     std::vector<const Job*> revoked;
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     for (const auto& scheduled : jobs) {
         Job& job = as_job(scheduled);
         const auto decision = reviewed(job, {}, now);

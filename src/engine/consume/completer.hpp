@@ -17,7 +17,7 @@ namespace rowq::detail::consume {
 // Thread safe. Call it without holding the consumer's lock.
 class Completer {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // Who begins a settlement, and what that thread does next.
     enum class Caller : std::uint8_t {
@@ -75,7 +75,7 @@ public:
     void release(const JobList& jobs) noexcept;
     // Takes jobs away from their handlers and releases them. Returns how many are back in the queue
     // by the deadline.
-    std::size_t revoke(const JobList& jobs, Time deadline);
+    std::size_t revoke(const JobList& jobs, runtime::Deadline deadline);
 
     // Receives the result of a settlement. failure: null if it was committed.
     void on_settled(Job& job, const std::exception_ptr& failure) noexcept;
@@ -85,7 +85,7 @@ private:
     struct Unsent {
         std::shared_ptr<Job> job;
         std::unique_ptr<claim::ClaimedJob> held;
-        Time at = Time::clock::now();
+        Time at; // when the job got its outcome
         bool may_wait = false;
     };
 

@@ -3,6 +3,8 @@
 
 #include "engine/consume/inbox.hpp"
 #include "engine/consume/scheduler_setup.hpp"
+#include "engine/control/table_poll.hpp"
+#include "foundation/platform/threads.hpp"
 
 #include <fmt/format.h>
 
@@ -41,7 +43,9 @@ Consumer::Consumer(
       pool_(std::move(pool)),
       scheduler_(scheduler_config(config, queue_, *claims_, admission_.restrictions({}))),
       workers_(
-          {.max_workers = worker_count(*config.options), .polls_itself = polls_itself()},
+          {.max_workers = worker_count(*config.options),
+           .polls_itself = polls_itself(),
+           .timeline = queue_.timeline},
           context_.threads, context_.idle_workers, [this] { work(); }) {
     const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
     completer_unused_ = unused->get_future();
@@ -82,7 +86,7 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
                 const std::lock_guard lock(mutex_);
                 if (scheduler_.stopping()) return;
                 scheduler_.wake();
-                dispatch(Time::clock::now());
+                dispatch(queue_.timeline.now());
             }};
 }
 
@@ -94,7 +98,8 @@ void Consumer::start() {
 
 void Consumer::wait_for_first_claim(std::chrono::milliseconds timeout) {
     Lock lock(mutex_);
-    changed_.wait_for(lock, timeout, [&] { return has_claimed_ || scheduler_.stopping(); });
+    runtime::Deadline::after(timeout).wait(
+        changed_, lock, [&] { return has_claimed_ || scheduler_.stopping(); });
 }
 
 // A worker exits with the lock held, so a wake-up either reaches it or sees that it is gone.
@@ -102,19 +107,25 @@ void Consumer::work() {
     current_ = this;
     Lock lock(mutex_);
     std::optional<Time> idle_since;
+    // The mask stays from job to job, which saves two system calls for each.
+    std::optional<platform::ScopedSignalMask> handler_mask;
     for (;;) {
-        const Time now = Time::clock::now();
+        const Time now = queue_.timeline.now();
         if (!idle_since) idle_since = now;
         rebalance(now);
         auto action = scheduler_.next(now);
         if (std::holds_alternative<Scheduler::Exit>(action)) break;
         if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
+            handler_mask.reset();
             signal_receivers(now);
+            changed_.notify_all();
             if (workers_.wait(lock, wait->until, *idle_since)) continue;
             break;
         }
         dispatch(now); // wake or start another worker if more work remains
         if (auto* run = std::get_if<Scheduler::Run>(&action)) {
+            if (!handler_mask) handler_mask.emplace(SIG_SETMASK, context_.handler_signal_mask);
+            ThreadPool::keep_this_thread();
             run_task(lock, std::move(run->jobs));
             idle_since.reset();
         } else if (auto* claim = std::get_if<Scheduler::Claim>(&action)) {
@@ -144,9 +155,9 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
 }
 
-void Consumer::receive(std::size_t max, Time deadline) {
+void Consumer::receive(std::size_t max, runtime::Deadline deadline) {
     Lock lock(mutex_);
-    for (Time now = Time::clock::now();; now = Time::clock::now()) {
+    for (Time now = queue_.timeline.now();; now = queue_.timeline.now()) {
         if (const auto jobs = scheduler_.pull(std::min(max, free_shared_workers()), now);
             !jobs.empty()) {
             dispatch(now); // the next claim need not wait for the decoding
@@ -155,13 +166,14 @@ void Consumer::receive(std::size_t max, Time deadline) {
             lock.lock();
             scheduler_.handed_over(jobs);
             if (kept > 0) return;
-        } else if (now >= deadline || scheduler_.stopping() || scheduler_.drained()) {
+        } else if (deadline.has_passed() || scheduler_.stopping() || scheduler_.drained()) {
             scheduler_.leave_demand(max);
             return dispatch(now);
         } else {
             scheduler_.add_demand(max);
             dispatch(now);
-            receivable_.wait_until(lock, std::min(deadline, scheduler_.next_start_time()));
+            std::min(deadline, queue_.timeline.deadline(scheduler_.next_start_time()))
+                .wait(receivable_, lock);
             scheduler_.remove_demand(max);
         }
     }
@@ -183,7 +195,7 @@ void Consumer::signal_receivers(Time now) noexcept {
 
 void Consumer::set_suspended(bool suspended) {
     const std::lock_guard lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     admission_.set_suspended(suspended);
     scheduler_.set_restrictions(admission_.restrictions(now));
     dispatch(now);
@@ -199,8 +211,9 @@ void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
 }
 
 void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply) {
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     if (!std::exchange(has_claimed_, true)) changed_.notify_all();
+    context_.on_claim();
     auto* result = std::get_if<Scheduler::ClaimResult>(&reply);
     if (result == nullptr) {
         context_.on_full(*this);
@@ -236,7 +249,7 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (!idle || !config_.options->drain || !inspector_.is_drained(filter)) return;
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
-    signal_receivers(Time::clock::now());
+    signal_receivers(queue_.timeline.now());
     lock.unlock();
     context_.on_drained();
 } catch (...) {
@@ -254,9 +267,8 @@ void Consumer::dispatch(Time now) noexcept {
 
 void Consumer::wake_threads(Time now) noexcept {
     signal_receivers(now);
-    if (scheduler_.stopping())
-        changed_.notify_all();
-    else
+    changed_.notify_all();
+    if (!scheduler_.stopping())
         workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.occupied_workers());
 }
 
@@ -280,7 +292,7 @@ bool Consumer::outcome_may_wait(const Job& job, Completer::Caller caller) const 
 
 Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
     const std::lock_guard lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     scheduler_.job_settling(job, now);
     Advice advice;
     if (inbox_ != nullptr && pool_ && job.ran()) scheduler_.record_run(job.run_time());
@@ -306,7 +318,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     }
     if (committed && decision.outcome == dead_letter()) inspector_.job_died(job.content);
     Lock lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
     admission_.finish(
         job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost(), now);
@@ -332,12 +344,12 @@ void Consumer::on_lost(const Id& id) {
 void Consumer::wake() {
     const std::lock_guard lock(mutex_);
     wake_locked(true);
-    dispatch(Time::clock::now());
+    dispatch(queue_.timeline.now());
 }
 
 Scheduler::Load Consumer::load() const {
     const std::lock_guard lock(mutex_);
-    return scheduler_.load(Time::clock::now(), free_shared_workers());
+    return scheduler_.load(queue_.timeline.now(), free_shared_workers());
 }
 
 // `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
@@ -358,7 +370,7 @@ void Consumer::set_paused(bool paused, const admission::Admission::Names& groups
     Lock lock(mutex_);
     const bool was_paused = admission_.paused();
     if (!admission_.set_pauses(paused, groups)) return;
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     scheduler_.set_restrictions(admission_.restrictions(now));
     if (!paused) wake_locked(false);
     if (has_claimed_ || paused != was_paused)
@@ -375,10 +387,10 @@ bool Consumer::set_limits(
     const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
     Lock lock(mutex_);
     if (!admission_.set_limits(limits, sql)) return false;
-    scheduler_.set_restrictions(admission_.restrictions(Time::clock::now()));
+    scheduler_.set_restrictions(admission_.restrictions(queue_.timeline.now()));
     for (const auto& job : scheduler_.jobs().started())
         admission_.adopt(as_job(job).content, as_job(job).signal());
-    if (has_claimed_) dispatch(Time::clock::now()); // or the broker may not have started yet
+    if (has_claimed_) dispatch(queue_.timeline.now()); // or the broker may not have started yet
     unlock_and_release(lock);
     return true;
 }
@@ -437,12 +449,24 @@ bool Consumer::drained() const {
     return scheduler_.drained();
 }
 
-std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
+bool Consumer::wait_until_quiet(runtime::Deadline deadline) {
+    Lock lock(mutex_);
+    return deadline.wait(changed_, lock, [&] {
+        return scheduler_.idle() && (scheduler_.pacer().is_idle() || !scheduler_.is_open());
+    });
+}
+
+std::size_t Consumer::finished_deliveries() const {
     const std::lock_guard lock(mutex_);
-    if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || scheduler_.rescan_pending() ||
-        delivery_history_.has_delayed())
-        return std::nullopt;
-    return scheduler_.pacer().epoch();
+    return scheduler_.jobs().count(DeliveryPhase::done);
+}
+
+Consumer::Time Consumer::held_until() const {
+    const std::lock_guard lock(mutex_);
+    if (!scheduler_.is_open()) return runtime::never;
+    const Time redelivery =
+        delivery_history_.has_delayed() ? delivery_history_.next_expiry() : runtime::never;
+    return std::min(scheduler_.held_until(), redelivery);
 }
 
 bool Consumer::polls_itself() const noexcept {
@@ -466,7 +490,7 @@ std::optional<Consumer::PollRequest> Consumer::poll_request() const {
 void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
     if (!jobs_are_due) claim_errors_.poll_found_nothing();
     const std::lock_guard lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     const Time expiry = delivery_history_.next_expiry();
     if (jobs_are_due || expiry <= now) {
         wake_locked(false);
@@ -482,7 +506,7 @@ void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
 void Consumer::poll_failed(const Error& error) {
     claim_errors_.poll_failed(error);
     const std::lock_guard lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     if (error.cause() == ErrorCause::read_only) scheduler_.pacer().shorten_backoff();
     scheduler_.poll_failed(now);
     dispatch(now);
@@ -490,17 +514,24 @@ void Consumer::poll_failed(const Error& error) {
 
 void Consumer::release_stale() {
     Lock lock(mutex_);
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     scheduler_.release_stale(now);
     if (rebalance(now) || scheduler_.next_start_time() <= now || inbox_ != nullptr) dispatch(now);
     unlock_and_release(lock);
+}
+
+bool Consumer::needs_attention_before(Time time) const {
+    const std::lock_guard lock(mutex_);
+    if (!scheduler_.idle()) return true;
+    const bool polls_often = config_.options->poll_interval < control::TablePoll::interval;
+    return scheduler_.is_open() && (polls_often || scheduler_.pacer().next_claim() < time);
 }
 
 void Consumer::stop_scheduling() {
     const std::lock_guard lock(mutex_);
     scheduler_.stop();
     context_.on_full(*this);
-    signal_receivers(Time::clock::now());
+    signal_receivers(queue_.timeline.now());
     workers_.wake_all();
     changed_.notify_all();
 }
@@ -515,28 +546,28 @@ void Consumer::release_unstarted() {
     unlock_and_release(lock);
 }
 
-bool Consumer::wait_for_jobs(Time deadline) {
+bool Consumer::wait_for_jobs(runtime::Deadline deadline) {
     Lock lock(mutex_);
-    return changed_.wait_until(lock, deadline, [&] { return scheduler_.has_no_work(); });
+    return deadline.wait(changed_, lock, [&] { return scheduler_.has_no_work(); });
 }
 
-std::size_t Consumer::release_running(Time deadline) {
+std::size_t Consumer::release_running(runtime::Deadline deadline) {
     return completer_.revoke(started_jobs(), deadline);
 }
 
 // Waits for claims in progress, which a table lock may block. Closing the connection undoes a
 // server's row lock, so that gets only 1 s. A lease or a counted attempt would stay in its row.
-bool Consumer::wait_for_claims(Time deadline) {
+bool Consumer::wait_for_claims(runtime::Deadline deadline) {
     if (queue_.table.strategy() == ClaimStrategy::row_lock && !claims_->prefetches())
-        deadline = std::min(deadline, Time::clock::now() + 1s);
+        deadline = std::min(deadline, runtime::Deadline::after(1s));
     Lock lock(mutex_);
-    return changed_.wait_until(lock, deadline, [&] { return scheduler_.pending_claims() == 0; });
+    return deadline.wait(changed_, lock, [&] { return scheduler_.pending_claims() == 0; });
 }
 
-void Consumer::wait_for_settlements(Time deadline) {
+void Consumer::wait_for_settlements(runtime::Deadline deadline) {
     Lock lock(mutex_);
-    changed_.wait_until(
-        lock, deadline, [&] { return scheduler_.jobs().count(DeliveryPhase::settling) == 0; });
+    deadline.wait(
+        changed_, lock, [&] { return scheduler_.jobs().count(DeliveryPhase::settling) == 0; });
 }
 
 void Consumer::join() {
@@ -547,7 +578,7 @@ void Consumer::join() {
     Lock lock(mutex_);
     changed_.wait(lock, [&] { return workers_.size() == 0; });
     lock.unlock();
-    release_running(Time::clock::now());
+    release_running(runtime::Deadline());
     lock.lock();
     changed_.wait(lock, [&] { return scheduler_.jobs().empty(); });
     lock.unlock();

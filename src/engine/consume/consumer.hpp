@@ -18,6 +18,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <csignal>
 #include <functional>
 #include <future>
 #include <memory>
@@ -42,6 +43,9 @@ struct BrokerContext {
     std::function<void(std::string_view table, std::string_view group)> wake;
     // Called under a consumer's mutex when it may be leaving due jobs behind.
     std::function<void(Consumer&)> on_full;
+    std::function<void()> on_claim; // called under a consumer's mutex when a claim has returned
+    // The signals that a worker blocks while it calls handlers, whose child processes inherit the mask.
+    sigset_t handler_signal_mask;
 };
 
 // Owns the mutex around a Scheduler and performs its actions outside that mutex. The workers drive
@@ -78,7 +82,7 @@ public:
 
     // For a subscription with an Inbox. receive() calls the handler on this thread with up to `max`
     // jobs, and returns once it has done so, or at the deadline. None of these waits for the database.
-    void receive(std::size_t max, Time deadline);
+    void receive(std::size_t max, runtime::Deadline deadline);
     void set_suspended(bool suspended);
     [[nodiscard]] bool has_ended() const;
 
@@ -99,8 +103,12 @@ public:
     [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
     [[nodiscard]] const Reporter& reporter() const noexcept { return reporter_; }
     [[nodiscard]] bool drained() const;
-    // The wake-up counter, if no job is in flight and none is known to be due; otherwise empty.
-    [[nodiscard]] std::optional<WakeEpoch> quiet_epoch() const;
+    // Waits until no job is in flight, and none can start without a wake-up or the passing of time. Returns
+    // false at the deadline.
+    [[nodiscard]] bool wait_until_quiet(runtime::Deadline deadline);
+    [[nodiscard]] std::size_t finished_deliveries() const;
+    // When to try again for the due jobs that this process holds back, or `never` if there are none.
+    [[nodiscard]] Time held_until() const;
     [[nodiscard]] bool is_worker_thread() const noexcept { return current_ == this; }
 
     // Whether the subscription needs more frequent or more precise polls than the broker's.
@@ -117,15 +125,17 @@ public:
     // Releases unstarted jobs that lost their claim or waited too long for a worker. Call it
     // several times a second: the workers cannot do this while they are all busy.
     void release_stale();
+    // Whether release_stale() or a poll other than the table's may be needed before `time`.
+    [[nodiscard]] bool needs_attention_before(Time time) const;
 
     // The steps of a shutdown, in order. The waits return false at their deadline.
     void stop_scheduling();
     void interrupt_handlers();
     void release_unstarted();
-    [[nodiscard]] bool wait_for_jobs(Time deadline);
-    std::size_t release_running(Time deadline); // returns how many jobs were released
-    [[nodiscard]] bool wait_for_claims(Time deadline);
-    void wait_for_settlements(Time deadline);
+    [[nodiscard]] bool wait_for_jobs(runtime::Deadline deadline);
+    std::size_t release_running(runtime::Deadline deadline); // returns how many jobs were released
+    [[nodiscard]] bool wait_for_claims(runtime::Deadline deadline);
+    void wait_for_settlements(runtime::Deadline deadline);
     // Waits until no thread uses this consumer any more, however long handlers take.
     void join();
 

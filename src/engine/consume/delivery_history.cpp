@@ -46,7 +46,7 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
 
     std::unique_lock lock(mutex_);
-    const auto now = Time::clock::now();
+    const auto now = queue_.timeline.now();
     const bool first_delay =
         record_locked(job, failure, custom_sql, now) && backoff_.record_return(job.id(), now);
     if (outcome && outcome->delay().count() > 0 && failure == nullptr && !custom_sql &&
@@ -66,7 +66,7 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
 // A rejection stays with its job while that is postponed or dead, until a later run is settled.
 void DeliveryHistory::track_rejection(const Job& job, const Error* failure) {
     const std::lock_guard lock(mutex_);
-    const auto now = Time::clock::now();
+    const auto now = queue_.timeline.now();
     if (failure == nullptr) {
         if (job.ran()) rejections_.erase(job.id());
         if (job.decision().outcome == ack()) last_rejection_.error.clear();
@@ -80,7 +80,7 @@ void DeliveryHistory::track_rejection(const Job& job, const Error* failure) {
 
 std::map<Id, std::string> DeliveryHistory::rejections(std::size_t limit) const {
     const std::lock_guard lock(mutex_);
-    const auto since = Time::clock::now() - rejection_retention;
+    const auto since = queue_.timeline.now() - rejection_retention;
     std::multimap<Time, const Id*> latest;
     for (const auto& [id, rejection] : rejections_) {
         if (rejection.at > since) latest.emplace(rejection.at, &id);
@@ -93,7 +93,7 @@ std::map<Id, std::string> DeliveryHistory::rejections(std::size_t limit) const {
 
 std::string DeliveryHistory::settlement_error() const {
     const std::lock_guard lock(mutex_);
-    const auto age = Time::clock::now() - last_rejection_.at;
+    const auto age = queue_.timeline.now() - last_rejection_.at;
     return age < std::chrono::minutes(1) + queue_.lease ? last_rejection_.error : "";
 }
 
@@ -193,13 +193,13 @@ void DeliveryHistory::update_attempt_count(const Job& job) {
 
 void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {
     const std::lock_guard lock(mutex_);
-    backoff_.skip(job.id(), Time::clock::now() + duration);
+    backoff_.skip(job.id(), queue_.timeline.now() + duration);
     active_ = true;
 }
 
 void DeliveryHistory::delay(const Job& job, std::chrono::milliseconds duration) {
     const std::lock_guard lock(mutex_);
-    backoff_.delay(job.id(), Time::clock::now() + duration);
+    backoff_.delay(job.id(), queue_.timeline.now() + duration);
     active_ = true;
 }
 
@@ -212,7 +212,7 @@ std::vector<Id> DeliveryHistory::skipped() const {
 bool DeliveryHistory::is_failover(const Job& job, const Error& error) const {
     const auto* pool = queue_.database.pool();
     return error.cause() == ErrorCause::read_only && pool != nullptr &&
-           pool->last_read_only() >= job.claimed_at();
+           queue_.timeline.from_real(pool->last_read_only()) >= job.claimed_at();
 }
 
 std::optional<PendingOutcome> DeliveryHistory::take_pending_outcome(const Job& job) {
@@ -222,9 +222,10 @@ std::optional<PendingOutcome> DeliveryHistory::take_pending_outcome(const Job& j
     std::chrono::milliseconds retention = std::chrono::seconds(30);
     if (queue_.table.strategy() == ClaimStrategy::lease) retention += queue_.lease;
     const auto* pool = queue_.database.pool();
-    const Time read_only = pool != nullptr ? pool->last_read_only() : Time{};
+    const Time read_only =
+        pool != nullptr ? queue_.timeline.from_real(pool->last_read_only()) : Time{};
     const std::lock_guard lock(mutex_);
-    if (std::max(last_pending_, read_only) + retention < Time::clock::now())
+    if (std::max(last_pending_, read_only) + retention < queue_.timeline.now())
         pending_outcomes_.clear();
     const auto pending = pending_outcomes_.extract(job.id());
     has_pending_ = !pending_outcomes_.empty();

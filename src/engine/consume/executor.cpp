@@ -52,7 +52,7 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
     }
     if (runnable.empty()) return std::nullopt;
 
-    const auto start = std::chrono::steady_clock::now();
+    const auto start = queue_.timeline.now();
     std::exception_ptr error;
     std::optional<MiddlewareResult> wrapped;
     try {
@@ -79,7 +79,7 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
     }
     for (std::size_t i = 0; wrapped && i < runnable.size(); ++i)
         apply_middleware_outcome(*runnable[i], wrapped->jobs[i].outcome, wrapped->absorbed);
-    return std::chrono::steady_clock::now() - start;
+    return queue_.timeline.now() - start;
 }
 
 Executor::MiddlewareResult Executor::call_middleware(

@@ -1,6 +1,7 @@
 #include "engine/consume/inbox.hpp"
 
 #include "engine/consume/consumer.hpp"
+#include "foundation/runtime/deadline.hpp"
 
 #include <rowq/receiver.hpp>
 
@@ -15,10 +16,10 @@ namespace consume {
 // Keeps the consumer alive. `consumer` is null if the inbox is not open by the deadline.
 class Inbox::Visit {
 public:
-    explicit Visit(Inbox& inbox, Consumer::Time deadline = {}) : inbox_(inbox) {
+    explicit Visit(Inbox& inbox, runtime::Deadline deadline = {}) : inbox_(inbox) {
         std::unique_lock lock(inbox.mutex_);
-        inbox.changed_.wait_until(
-            lock, deadline, [&] { return inbox.consumer_ != nullptr || inbox.closed_; });
+        deadline.wait(
+            inbox.changed_, lock, [&] { return inbox.consumer_ != nullptr || inbox.closed_; });
         std::tie(consumer, was_closed) = std::pair(inbox.consumer_, inbox.closed_);
         ++inbox.visits_;
     }
@@ -58,8 +59,8 @@ void Inbox::receive(std::size_t max, std::chrono::milliseconds timeout) {
     if (max == 0)
         throw Error(ErrorCode::invalid_config, "receive() needs a maximum of at least 1 job");
     // The bounds keep the deadline and the sum of all demands from overflowing.
-    const auto deadline = Consumer::Time::clock::now() +
-                          std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::years(1));
+    const auto deadline = runtime::Deadline::after(
+        std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::years(1)));
     if (const Visit visit(*this, deadline); visit.consumer != nullptr)
         visit.consumer->receive(std::min<std::size_t>(max, INT32_MAX), deadline);
 }

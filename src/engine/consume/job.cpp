@@ -58,10 +58,11 @@ lifecycle::Event Decision::event() const noexcept {
 
 Job::Job(
     std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table, int max_attempts,
-    std::weak_ptr<Completer> completer)
+    std::weak_ptr<Completer> completer, runtime::Timeline timeline)
     : DeliveryState(std::move(held->content)),
       ScheduledJob(content, max_attempts, held->place > 0),
       completer_(std::move(completer)),
+      timeline_(std::move(timeline)),
       table_(table.name()),
       signal_(held->signal),
       sequence_(held->sequence),
@@ -78,7 +79,7 @@ std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCa
     if (!held_) return nullptr;
     if (transaction_) transaction_->close();
     decision_ = decision;
-    ended_at_.store(Time::clock::now(), std::memory_order_relaxed);
+    ended_at_.store(timeline_.now(), std::memory_order_relaxed);
     if (callback) callback_ = std::move(callback);
     return std::move(held_);
 }
@@ -158,7 +159,7 @@ std::shared_ptr<TxState> Job::open_transaction_with(std::span<Job* const> others
 }
 
 void Job::begin_call(const Clock& clock) noexcept {
-    started_at_ = Time::clock::now();
+    started_at_ = timeline_.now();
     if (content.due_at) wait_time_ = std::max(clock.now() - *content.due_at, Duration::zero());
     ran_ = true;
     handler_thread_ = std::this_thread::get_id();
@@ -167,7 +168,7 @@ void Job::begin_call(const Clock& clock) noexcept {
 Job::Duration Job::run_time() const noexcept {
     const Time end = ended_at_.load(std::memory_order_relaxed);
     return std::chrono::duration_cast<Duration>(
-        (end == Time::max() ? Time::clock::now() : end) - started_at_);
+        (end == Time::max() ? timeline_.now() : end) - started_at_);
 }
 
 bool Job::interrupt(Interruption reason) {
@@ -250,9 +251,9 @@ void Job::publish_result(std::optional<Error> error) noexcept {
     std::exchange(callback_, nullptr)(error_ ? &*error_ : nullptr);
 }
 
-bool Job::wait_until_settled(std::chrono::steady_clock::time_point deadline) const {
+bool Job::wait_until_settled(runtime::Deadline deadline) const {
     std::unique_lock lock(mutex_);
-    return result_published_.wait_until(lock, deadline, [this] { return has_result_; }) && !error_;
+    return deadline.wait(result_published_, lock, [this] { return has_result_; }) && !error_;
 }
 
 std::shared_ptr<Completer> Job::live_completer() const noexcept {

@@ -3,6 +3,7 @@
 
 #include "engine/claim/claims.hpp"
 #include "engine/consume/scheduled_job.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/fork.hpp"
 
 #include <rowq/error.hpp>
@@ -91,11 +92,11 @@ class Job final : public DeliveryState,
                   public claim::SettlementListener,
                   public std::enable_shared_from_this<Job> {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using Duration = std::chrono::microseconds;
 
     Job(std::unique_ptr<claim::ClaimedJob> held, const TableSpec& table, int max_attempts,
-        std::weak_ptr<Completer> completer);
+        std::weak_ptr<Completer> completer, runtime::Timeline timeline);
 
     // Transfers the claim, and with it the right to settle, to the first caller. Later callers get
     // null and change nothing. callback: called with the result of the settlement.
@@ -120,9 +121,7 @@ public:
 
     // A hash of the job's data, to distinguish jobs that reuse an id.
     [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }
-    [[nodiscard]] std::chrono::steady_clock::time_point claimed_at() const noexcept {
-        return claimed_at_;
-    }
+    [[nodiscard]] Time claimed_at() const noexcept { return claimed_at_; }
 
     // Replaces the attempt number read from the row with one that DeliveryHistory kept in memory.
     void override_attempt(int attempt);
@@ -193,7 +192,7 @@ public:
     // Publishes the result of the settlement to waiting threads and to the callback.
     void publish_result(std::optional<Error> error) noexcept;
     // Returns whether the settlement was committed by the deadline.
-    bool wait_until_settled(std::chrono::steady_clock::time_point deadline) const;
+    bool wait_until_settled(runtime::Deadline deadline) const;
 
     void settle(Outcome outcome) override;
     void settle_async(Outcome outcome, SettledCallback callback) override;
@@ -213,11 +212,12 @@ private:
 
     db::OwningProcess process_;
     std::weak_ptr<Completer> completer_;
+    const runtime::Timeline timeline_;
     std::string table_;
     std::shared_ptr<claim::Cancellation> signal_;
     std::shared_ptr<claim::Sequence> sequence_;
     std::size_t fingerprint_;
-    std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
+    Time claimed_at_ = timeline_.now();
     std::atomic<std::thread::id> handler_thread_{};
     Time started_at_{};                 // written before ran_
     std::optional<Duration> wait_time_; // written before ran_

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/consume/scheduled_job.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <array>
 #include <cstddef>
@@ -20,7 +21,7 @@ namespace rowq::detail::consume {
 // Does no I/O. Not thread safe.
 class JobIndex {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // Pass each claimed job to add(), add_batch() or add_for_release(), in claim order.
     // A job that has not started at `start_by` is stale.

@@ -14,9 +14,9 @@ namespace {
 
 // If the row shows an earlier delivery, its holder may have let go or crashed without having seen
 // a request, so only a reading after the claim will do. The jobs of one claim share it.
-Job::Time oldest_valid_reading(const Job& job) {
+Job::Time oldest_valid_reading(const Job& job, Job::Time now) {
     const bool was_held = job.attempt() > 1 || job.content.lease_expired;
-    const auto recently = Job::Time::clock::now() - control::max_request_age;
+    const auto recently = now - control::max_request_age;
     return was_held ? std::max(job.claimed_at(), recently) : recently;
 }
 
@@ -27,12 +27,12 @@ bool JobSupervisor::is_named(const Job& job) const {
 }
 
 bool JobSupervisor::is_named_now(const Job& job) const {
-    if (requests_) requests_->refresh(oldest_valid_reading(job));
+    if (requests_) requests_->refresh(oldest_valid_reading(job, queue_.timeline.now()));
     return is_named(job);
 }
 
 bool JobSupervisor::must_read(const Job& job) const {
-    return watches() && requests_->read_at() < oldest_valid_reading(job);
+    return watches() && requests_->read_at() < oldest_valid_reading(job, queue_.timeline.now());
 }
 
 // The requests are stored before the jobs are listed, so a job that starts meanwhile sees them.

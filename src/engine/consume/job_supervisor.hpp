@@ -5,6 +5,7 @@
 #include "engine/consume/reporter.hpp"
 #include "engine/consume/subscription_config.hpp"
 #include "engine/control/cancel_requests.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <functional>
 #include <memory>
@@ -15,7 +16,7 @@ namespace rowq::detail::consume {
 // Thread safe. Calls the observer, so do not hold the consumer's lock.
 class JobSupervisor {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // `started_jobs` returns the jobs that have been handed to a worker and have no outcome yet.
     JobSupervisor(

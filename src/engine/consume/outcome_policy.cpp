@@ -169,7 +169,8 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
         auto decision = without_running(
-            job, policies_.of(job.content).after_failure(job.counted_attempt(), random_jitter()));
+            job, policies_.of(job.content)
+                     .after_failure(job.counted_attempt(), queue_.timeline.jitter()));
         if (!history.rejection.empty())
             decision = with_failure(decision, job, std::max(attempt - 1, 1), history.rejection);
         return not_run(
@@ -478,7 +479,7 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
     } catch (...) {
         reporter_.warn("on_failure() threw, so the default retry policy applies", &job);
     }
-    return policy.after_failure(job.counted_attempt(), random_jitter());
+    return policy.after_failure(job.counted_attempt(), queue_.timeline.jitter());
 }
 
 Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
@@ -486,7 +487,8 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
     const auto& policy = policies_.of(job.content);
     Decision decision;
     if (const auto outcome = decode_error_outcome(
-            queue_.table, options_, policy.after_failure(job.counted_attempt(), random_jitter())))
+            queue_.table, options_,
+            policy.after_failure(job.counted_attempt(), queue_.timeline.jitter())))
         decision = after_outcome(job, without_commit(job, *outcome), false, &error);
     else
         delivery_history_.skip(

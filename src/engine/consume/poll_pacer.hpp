@@ -1,6 +1,8 @@
 // Decides when a subscription may send its next claim.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -19,7 +21,7 @@ namespace rowq::detail::consume {
 // Does no I/O. `jitter` arguments are random numbers in [0, 1). Not thread safe.
 class PollPacer {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using WakeEpoch = std::uint64_t; // counts wake-ups
 
     // The first backoff after a failed claim or settlement, and the longest after settlements.

@@ -16,7 +16,7 @@ namespace rowq::detail::consume {
 
 void QueueInspector::inspect(const claim::Filter& filter) {
     if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(filter));
-    const Time now = Time::clock::now();
+    const Time now = queue_.timeline.now();
     if (now < next_check_.load()) return;
     next_check_ = now + std::chrono::seconds(10);
     report_unknown_kinds(queue_.inputs(filter));

@@ -3,6 +3,7 @@
 
 #include "engine/claim/queue.hpp"
 #include "engine/consume/reporter.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -31,7 +32,7 @@ public:
     void job_died(const Content& job) noexcept;
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     void report_invalid_ids(const query::Inputs& inputs);
     void report_unknown_kinds(const query::Inputs& inputs);

@@ -1,6 +1,8 @@
 // Bounds redelivery loops that the job table cannot record.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <rowq/value.hpp>
 
 #include <chrono>
@@ -20,7 +22,7 @@ namespace rowq::detail::consume {
 // Does no I/O and takes the time as an argument. Not thread safe.
 class RedeliveryBackoff {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // A job may be redelivered this many times at once; after that, with exponential backoff.
     static constexpr int undelayed_returns = 5;

@@ -58,7 +58,7 @@ void Reporter::note_outcome(Outcome outcome, const Job& job) const {
     if (is_retry(outcome) || outcome == dead_letter() || job.decision().failure) {
         ++outcomes_.failures;
         outcomes_.failed_job = job.id();
-        outcomes_.failed_at = as_wall_time(Job::Time::clock::now());
+        outcomes_.failed_at = as_wall_time(queue_.timeline.now());
     } else if (job.ran() && (outcome.kind() != Outcome::Kind::snooze || outcomes_.failures == 0)) {
         const auto run = floor<std::chrono::milliseconds>(job.run_time());
         const auto now = as_wall_time(job.started_at() + run);

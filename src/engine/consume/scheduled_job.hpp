@@ -2,6 +2,7 @@
 #pragma once
 
 #include "foundation/base/small_vector.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "model/table/attempt_limits.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
@@ -63,7 +64,7 @@ private:
     bool follows_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order
-    std::chrono::steady_clock::time_point start_by_ = std::chrono::steady_clock::time_point::max();
+    runtime::Time start_by_ = runtime::Time::max();
 };
 
 using JobPtr = std::shared_ptr<ScheduledJob>;

@@ -271,7 +271,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         pacer_.claim_was_full();
     else
         pacer_.claim_was_short(now, claim.epoch, jitter());
-    rescan_pending_ = result.rescan_at.has_value();
+    held_until_ = result.limited_until.value_or(result.rescan_at.value_or(Time::max()));
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
     if (has_left_suspects_) pacer_.poll_by(now + suspect_poll_interval);
 }
@@ -396,7 +396,7 @@ void Scheduler::wake() noexcept {
 // Passes maximum jitter (the shortest wait), since the IdlePoller's coarse timer adds delay.
 void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
     pacer_.claim_was_short(now, epoch, 1);
-    if (epoch == pacer_.epoch()) rescan_pending_ = false;
+    if (epoch == pacer_.epoch()) held_until_ = Time::max();
 }
 
 bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {

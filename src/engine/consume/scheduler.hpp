@@ -7,6 +7,7 @@
 #include "engine/consume/poll_pacer.hpp"
 #include "engine/consume/prefetch_window.hpp"
 #include "engine/consume/suspect_slot.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -54,7 +55,7 @@ struct SchedulerConfig {
 // Not thread safe.
 class Scheduler {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using WakeEpoch = PollPacer::WakeEpoch;
 
     // Execute the handler, then call task_finished().
@@ -94,7 +95,8 @@ public:
         bool full = false;                  // more jobs may be due
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
         std::optional<Time> rescan_at = {}; // due jobs were held back: claim again by then
-        JobList rejected = {};              // claimed too, but to be released
+        std::optional<Time> limited_until = {}; // see claim::ClaimResult
+        JobList rejected = {};                  // claimed too, but to be released
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };
 
@@ -213,12 +215,14 @@ public:
     }
     // Whether an outcome that waits for this long will probably get company, and holds up no other job.
     [[nodiscard]] bool expects_outcome_within(std::chrono::milliseconds time) const noexcept;
-    [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
+    [[nodiscard]] bool rescan_pending() const noexcept { return held_until_ != Time::max(); }
+    // The earliest time at which those jobs are expected to start.
+    [[nodiscard]] Time held_until() const noexcept { return held_until_; }
+    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && restrictions_.open; }
 
 private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
-    [[nodiscard]] bool is_open() const noexcept { return !stopping_ && restrictions_.open; }
     [[nodiscard]] Time next_run_time() const noexcept {
         return config_.pulled ? Time::max() : next_start_time();
     }
@@ -266,7 +270,7 @@ private:
     bool claimed_since_run_ = false; // true: start a ready job before prefetching more
     bool has_prefetched_ = false;    // so its ready jobs may have no worker of the pool yet
     bool wake_when_job_done_ = false;
-    bool rescan_pending_ = false;
+    Time held_until_ = Time::max();
     bool drained_ = false;
     bool stopping_ = false;
 };

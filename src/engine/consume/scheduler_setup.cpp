@@ -1,8 +1,7 @@
 #include "engine/consume/scheduler_setup.hpp"
 
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/fork.hpp"
-
-#include <random>
 
 namespace rowq::detail::consume {
 
@@ -45,7 +44,7 @@ SchedulerConfig scheduler_config(
         .suspect_slot = queue.table.has_crash_marker() && limits.any()
                             ? &db::process_local<SuspectSlot>()
                             : nullptr,
-        .seed = std::random_device{}()};
+        .seed = static_cast<std::uint32_t>(runtime::random_number())};
 }
 
 } // namespace rowq::detail::consume

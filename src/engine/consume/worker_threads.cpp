@@ -18,7 +18,7 @@ constexpr std::size_t max_idle_workers = 32;
 WorkerThreads::WorkerThreads(
     Config config, ThreadPool& threads, std::atomic<std::size_t>& broker_idle_workers,
     std::function<void()> work)
-    : config_(config),
+    : config_(std::move(config)),
       threads_(threads),
       broker_idle_workers_(broker_idle_workers),
       work_(std::move(work)) {}
@@ -61,7 +61,7 @@ void WorkerThreads::wake_all() noexcept {
 bool WorkerThreads::wait(std::unique_lock<std::mutex>& lock, Time due, Time idle_since) {
     const bool sets_timer = due < timer_;
     const bool may_exit = size_ > 1 ? !sets_timer : !polls_itself();
-    const Time now = Time::clock::now();
+    const Time now = config_.timeline.now();
     const Time exit_time = idle_since + worker_idle_timeout;
     if (may_exit && (now >= exit_time || broker_idle_workers_ >= max_idle_workers)) return false;
 
@@ -71,7 +71,7 @@ bool WorkerThreads::wait(std::unique_lock<std::mutex>& lock, Time due, Time idle
     idle_.push_back(&self);
     if (sets_timer) timer_ = due;
     ++broker_idle_workers_;
-    self.wake_up.wait_until(lock, until, [&] { return self.woken; });
+    config_.timeline.deadline(until).wait(self.wake_up, lock, [&] { return self.woken; });
     --broker_idle_workers_;
     if (sets_timer && timer_ == due) timer_ = Time::max();
     if (self.woken)

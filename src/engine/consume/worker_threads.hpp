@@ -2,6 +2,7 @@
 #pragma once
 
 #include "foundation/runtime/thread_pool.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -13,7 +14,8 @@
 
 namespace rowq::detail::consume {
 
-// Workers start when there is work and exit after a second without, unless needed for polling. Work
+// Workers start when there is work and return their threads to the pool after a second without, unless
+// needed for polling. Work
 // wakes a single idle worker, which wakes the next if more remains; waking all of them would make
 // short jobs slower with every added worker. At most one idle worker waits on a timer for the next
 // poll.
@@ -21,12 +23,13 @@ namespace rowq::detail::consume {
 // Not thread safe: all calls need the mutex that is passed to wait().
 class WorkerThreads {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     struct Config {
         std::size_t max_workers;
         // False: the last worker may exit, and the broker's shared poller takes over.
         bool polls_itself;
+        runtime::Timeline timeline;
     };
 
     // work: the body of a worker, which must call worker_exited() at its end.

@@ -33,7 +33,7 @@ void CancelRequests::refresh(Time since) {
     const auto from = tables();
     if (!from || read_at_.load() >= since) return;
     if (failure_ && failure_began_ >= since) throw Error(*failure_);
-    const Time began = Time::clock::now();
+    const Time began = from->timeline().now();
     try {
         store(from->requests(), began);
     } catch (const Error& error) {

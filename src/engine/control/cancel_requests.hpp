@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/control/shared_state.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -20,7 +21,7 @@ inline constexpr std::chrono::milliseconds max_request_age{1'250};
 // poll costs them a round trip but hides no request. Thread safe.
 class CancelRequests {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using List = std::shared_ptr<const std::vector<CancelRequest>>; // in the order of `job`
 
     // The control tables, or null while they are missing or denied. The last reading then stands.

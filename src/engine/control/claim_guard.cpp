@@ -11,6 +11,7 @@ namespace rowq::detail::control {
 ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
     : refusals_(preflight::check_topology(
           {.cluster = database.cluster()}, {preflight::feature_of(table.table.strategy())})),
+      timeline_(database.timeline()),
       file_locks_(database.file_locks()),
       by_key_(table.uses(ClaimStrategy::advisory)),
       table_name_(sql::lower(table.table.relation())) {
@@ -25,7 +26,8 @@ std::vector<Id> ClaimGuard::unclaimed(
     if (!probe_ || ids.empty()) return {ids.begin(), ids.end()};
     // A job may have become due since the caller read the time, or be due by a worker's clock.
     const auto read = [&] { return query::run_in(transaction)(query::bind(*read_clock_, {})); };
-    now = std::max(now, read_clock_ ? as_timestamp(read().at(0, 0)).value() : Clock().now());
+    now =
+        std::max(now, read_clock_ ? as_timestamp(read().at(0, 0)).value() : timeline_.wall_time());
     now += preflight::max_clock_skew;
     std::vector<db::Call> calls;
     for (const auto& id : ids) calls.push_back(query::bind(*probe_, {.now = now, .id = id}));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/preflight/findings.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/database.hpp"
 #include "storage/sql/table_sql.hpp"
 
@@ -30,6 +31,7 @@ private:
     [[nodiscard]] bool take_file_lock(const Id& id, const Value& key);
 
     preflight::Findings refusals_;
+    runtime::Timeline timeline_;
     db::FileLocks* file_locks_;
     bool by_key_;
     std::string table_name_;

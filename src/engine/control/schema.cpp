@@ -2,6 +2,7 @@
 
 #include "engine/control/registration.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "storage/sql/postgres/citus.hpp"
 
 #include <fmt/format.h>
@@ -9,7 +10,6 @@
 #include <algorithm>
 #include <array>
 #include <set>
-#include <thread>
 
 namespace rowq::detail::control {
 
@@ -86,7 +86,7 @@ std::int64_t Schema::write(const std::string& statement) {
                                    (error.retryable() && cause != ErrorCause::lock_not_available);
             if (!transient || attempt == max_attempts) throw explained(error);
         }
-        std::this_thread::sleep_for(20ms);
+        runtime::pause(20ms);
     }
 }
 
@@ -95,13 +95,13 @@ void Schema::alter(const std::string& statement) {
     if (database_.kind() == db::Kind::sqlite) return static_cast<void>(write(statement));
     constexpr auto turn = 200ms; // less than the lock timeout of claims
     Schema impatient(database_, job_table_, std::min(turn, lock_timeout_));
-    const auto deadline = std::chrono::steady_clock::now() + lock_timeout_;
-    for (;; std::this_thread::sleep_for(turn)) {
+    const auto deadline = runtime::Deadline::after(lock_timeout_);
+    for (;; runtime::pause(turn)) {
         try {
             return static_cast<void>(impatient.write(statement));
         } catch (const Error& error) {
             if (error.cause() != ErrorCause::lock_not_available) throw;
-            if (std::chrono::steady_clock::now() >= deadline) throw explained(error);
+            if (deadline.has_passed()) throw explained(error);
         }
     }
 }

@@ -5,6 +5,7 @@
 #include "engine/claim/settle/effects.hpp"
 #include "engine/control/schema.hpp"
 #include "engine/control/table_poll.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/sql/control/limits.hpp"
 #include "storage/sql/control/shared_state.hpp"
 #include "storage/sql/states/cancel.hpp"
@@ -89,6 +90,10 @@ class SharedState {
 public:
     // Does not connect. `limits` apply to every statement.
     SharedState(db::Database& database, std::string_view job_table, db::RunOptions limits);
+
+    [[nodiscard]] const runtime::Timeline& timeline() const noexcept {
+        return database_.timeline();
+    }
 
     // Looks for the control tables. The other methods require that they were found to be readable.
     [[nodiscard]] TableAccess locate();

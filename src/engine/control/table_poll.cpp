@@ -23,7 +23,7 @@ std::optional<db::Results> TablePoll::send(std::vector<db::Call> calls, db::RunO
     lock.unlock();
     if (calls.empty()) return db::Results();
 
-    const Time asked_at = Time::clock::now();
+    const Time asked_at = database_.timeline().now();
     auto reply = db::capture_error([&] { return database_.read(calls, limits); });
     if (reply.error) return std::nullopt;
     lock.lock();
@@ -32,10 +32,17 @@ std::optional<db::Results> TablePoll::send(std::vector<db::Call> calls, db::RunO
         while (answer.size() < question->calls.size())
             answer.push_back(std::move(reply.results[next_result++]));
         question->asked_at = asked_at;
-        question->answered_at = Time::clock::now();
+        question->answered_at = database_.timeline().now();
         if (question->service != nullptr) question->service->wake();
     }
     return std::move(reply.results);
+}
+
+void TablePoll::send_all_questions() {
+    std::unique_lock lock(mutex_);
+    for (const auto& question : posted_) question->polls_left = 0;
+    lock.unlock();
+    static_cast<void>(send({}, {}));
 }
 
 db::Results PolledRead::read(std::vector<db::Call> calls, db::RunOptions limits) {
@@ -44,7 +51,7 @@ db::Results PolledRead::read(std::vector<db::Call> calls, db::RunOptions limits)
     question->calls = std::move(calls);
 
     std::optional<db::Results> results;
-    const Time now = Time::clock::now();
+    const Time now = poll_->database_.timeline().now();
     if (const std::lock_guard lock(poll_->mutex_);
         posted_ && posted_->answer && posted_->queries == question->queries &&
         now < posted_->asked_at + TablePoll::interval + TablePoll::max_delay) {
@@ -56,7 +63,7 @@ db::Results PolledRead::read(std::vector<db::Call> calls, db::RunOptions limits)
     if (!results) {
         results = poll_->database_.read(question->calls, limits);
         asked_at_ = now;
-        answered_at_ = Time::clock::now();
+        answered_at_ = poll_->database_.timeline().now();
     }
     succeeded_ = std::move(question);
     return std::move(*results);
@@ -65,7 +72,11 @@ db::Results PolledRead::read(std::vector<db::Call> calls, db::RunOptions limits)
 PolledRead::Time PolledRead::repeat(runtime::Service* service, std::chrono::seconds period) {
     auto question = std::exchange(succeeded_, nullptr);
     withdraw();
-    if (!question) return deadline_ = Time::clock::now() + period;
+    if (!question) {
+        const bool shares_tick = service != nullptr && period.count() > 0;
+        return deadline_ = shares_tick ? service->next_tick(period)
+                                       : poll_->database_.timeline().now() + period;
+    }
     question->service = service;
     question->polls_left = period / TablePoll::interval;
     const std::lock_guard lock(poll_->mutex_);

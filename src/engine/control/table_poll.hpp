@@ -36,10 +36,12 @@ public:
     // results, which begin with those of `calls`. Returns nothing if any statement fails.
     [[nodiscard]] std::optional<db::Results> send(
         std::vector<db::Call> calls, db::RunOptions limits);
+    // Sends the questions now, whether or not they are due.
+    void send_all_questions();
 
     // False while the poll shows that another process does this one's maintenance; see MaintenanceLease.
     [[nodiscard]] bool maintains() const noexcept {
-        return Time::clock::now() >= skips_until_.load();
+        return database_.timeline().now() >= skips_until_.load();
     }
     void skip_maintenance_until(Time time) noexcept { skips_until_ = time; }
 

@@ -2,13 +2,13 @@
 
 #include "engine/cron/definition.hpp"
 #include "engine/cron/due_runs.hpp"
+#include "foundation/runtime/deadline.hpp"
 
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace rowq::detail::cron {
 
@@ -17,14 +17,14 @@ namespace {
 // Repeats `attempt` until it returns a value, which it does unless another process interferes.
 template <class Attempt>
 auto until_uncontended(const Attempt& attempt) {
-    const auto deadline = std::chrono::steady_clock::now() + 3 * sql::max_schedule_lock_idle;
+    const auto deadline = runtime::Deadline::after(3 * sql::max_schedule_lock_idle);
     for (;;) {
         if (const auto result = attempt()) return *result;
-        if (std::chrono::steady_clock::now() >= deadline)
+        if (deadline.has_passed())
             throw Error(
                 ErrorCode::database, "another session keeps it locked or changes it: try again",
                 {.retryable = true, .cause = ErrorCause::lock_not_available});
-        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+        runtime::pause(std::chrono::milliseconds(20));
     }
 }
 

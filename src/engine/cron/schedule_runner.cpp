@@ -102,19 +102,22 @@ ScheduleRunner::ScheduleRunner(
 // Each process takes the due schedules in its own order, so that they share the work.
 ScheduleRunner::Time ScheduleRunner::step(Time now) try {
     const Time next_poll = now + control::sync_interval;
-    if (!callbacks_.may_have_schedules()) return next_poll;
+    if (!callbacks_.may_have_schedules()) return service_.next_tick(control::sync_interval);
     auto plan = look_ahead(std::exchange(expects_runs_, false) ? runs_per_query : 1);
     if (needs_review()) std::ranges::move(review(), std::back_inserter(plan.due));
     if (plan.due.size() > 1)
-        std::ranges::shuffle(plan.due, std::minstd_rand(std::random_device{}()));
+        std::ranges::shuffle(
+            plan.due, std::minstd_rand(static_cast<std::uint32_t>(runtime::random_number())));
     for (const auto& due : plan.due) {
         if (service_.stopping() || !attempt(due)) return next_poll;
     }
     if (!plan.due.empty()) plan.next_in.emplace(0);
+    constexpr std::chrono::microseconds horizon = std::chrono::years(1); // avoids an overflow
+    next_run_ =
+        plan.next_in ? upcoming_.answered_at() + std::min(*plan.next_in, horizon) : runtime::never;
     expects_runs_ =
         plan.next_in && *plan.next_in <= control::sync_interval + control::TablePoll::max_delay;
-    return expects_runs_ ? upcoming_.answered_at() + *plan.next_in
-                         : upcoming_.repeat(&service_, poll_period_);
+    return expects_runs_ ? next_run() : upcoming_.repeat(&service_, poll_period_);
 } catch (const std::exception& error) {
     warn_once(fmt::format("cannot run the schedules: {}", error.what()));
     return now + control::sync_interval;
@@ -160,14 +163,14 @@ void ScheduleRunner::watch_clock(Timestamp database_now) {
 }
 
 bool ScheduleRunner::needs_review() const {
-    return clock_offset_ && Time::clock::now() >= next_review_;
+    return clock_offset_ && service_.timeline().now() >= next_review_;
 }
 
 std::vector<UpcomingRun> ScheduleRunner::review() try {
-    next_review_ = Time::clock::now() + review_interval;
+    next_review_ = service_.timeline().now() + review_interval;
     return store_.ahead_of_clock();
 } catch (const Error&) { // look_ahead() reports a lasting failure
-    next_review_ = Time::clock::now() + unused_poll_interval;
+    next_review_ = service_.timeline().now() + unused_poll_interval;
     return {};
 }
 
@@ -183,8 +186,8 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
         store_, std::bind_front(&ScheduleRunner::jobs_of, this), due.name, clock_, declared_);
     blocked_tries_.erase(due.name);
     if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
-    if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
-    if (advanced.is_foreign && !planner_.wait_for_others(due, Time::clock::now()))
+    if (!advanced.by_this_call) planner_.postpone(due, service_.timeline().now());
+    if (advanced.is_foreign && !planner_.wait_for_others(due, service_.timeline().now()))
         take_over_or_retire(due);
     return true;
 } catch (const Error& error) {
@@ -192,7 +195,7 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
         (error.cause() == ErrorCause::lock_not_available || error.connection_lost()) &&
         ++blocked_tries_[due.name] >= max_blocked_tries;
     if (will_pass(error) && error.cause() != ErrorCause::timeout && !stays_blocked)
-        planner_.postpone(due, Time::clock::now());
+        planner_.postpone(due, service_.timeline().now());
     else
         record_failure(due, error);
     return !is_outage(error);
@@ -226,7 +229,7 @@ void ScheduleRunner::record_failure(const UpcomingRun& due, const Error& error) 
         store_.record_error(due, fmt::format("{} (in process {})", error.what(), worker_name()));
         return db::Results{};
     }));
-    planner_.back_off(due, Time::clock::now());
+    planner_.back_off(due, service_.timeline().now());
 }
 
 void ScheduleRunner::warn_once(const std::string& text) {

@@ -22,7 +22,7 @@ namespace rowq::detail::cron {
 // with it. This process backs off, until the schedule changes. Pure, and not thread safe.
 class RunPlanner {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     struct Plan {
         std::vector<UpcomingRun> due = {};
@@ -84,6 +84,8 @@ public:
 
     // Stopping it lets the current transaction finish, but starts no other.
     [[nodiscard]] runtime::Service& service() noexcept { return service_; }
+    // By the last reading; `never` if there is no schedule. Thread safe.
+    [[nodiscard]] Time next_run() const noexcept { return next_run_; }
 
 private:
     [[nodiscard]] Time step(Time now);
@@ -115,6 +117,7 @@ private:
     std::optional<std::chrono::microseconds> clock_offset_;
     std::map<std::string, int> blocked_tries_; // consecutive ones, by schedule
     std::set<std::string> warned_;
+    std::atomic<Time> next_run_ = runtime::never;
     runtime::Service service_;
 };
 

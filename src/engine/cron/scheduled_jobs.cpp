@@ -89,7 +89,7 @@ void ScheduledJobs::check(const Schedule& schedule) const {
         if (is_wrong) throw Error(ErrorCode::invalid_config, why);
     };
     check_destination(fitted_, schedule.queue, false);
-    std::vector settings{settings_for(schedule, Clock().now())};
+    std::vector settings{settings_for(schedule, database_.timeline().wall_time())};
     const bool has_effects = effects_for(settings) != nullptr;
     reject_if(
         orders_by_key(table_.ordering()) && needs_value(Role::partition_key) &&

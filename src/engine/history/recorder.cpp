@@ -3,8 +3,7 @@
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/base/worker_name.hpp"
-
-#include <random>
+#include "foundation/runtime/timeline.hpp"
 
 namespace rowq::detail::history {
 
@@ -106,7 +105,7 @@ void write_rest_later(const Records& records) {
 // With Citus, each record would make its settlement a transaction on two nodes.
 Recorder::Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog)
     : database_(database),
-      writer_(std::random_device()() % INT32_MAX),
+      writer_(static_cast<std::int32_t>(runtime::random_number() % INT32_MAX)),
       worker_(printable(worker_name())),
       settings_{is_standard_table(catalog) && !table.sharded()} {}
 
@@ -207,9 +206,8 @@ void Recorder::flush(std::chrono::milliseconds time) {
     constexpr std::size_t max_batch_size = 200;
     constexpr int max_rejections = 4;
     std::size_t batch_size = max_batch_size;
-    const auto deadline = std::chrono::steady_clock::now() + time;
-    for (int rejections = 0;
-         rejections < max_rejections && std::chrono::steady_clock::now() < deadline;) {
+    const auto deadline = runtime::Deadline::after(time);
+    for (int rejections = 0; rejections < max_rejections && !deadline.has_passed();) {
         std::unique_lock lock(mutex_);
         const std::size_t count = std::min(batch_size, backlog_.size());
         std::vector<db::Call> calls;

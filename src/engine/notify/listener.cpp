@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <random>
 #include <utility>
 
 namespace rowq::detail::notify {
@@ -16,7 +15,6 @@ namespace rowq::detail::notify {
 namespace {
 
 using namespace std::chrono_literals;
-using SteadyClock = std::chrono::steady_clock;
 
 // Maximum time to wait for the probe notification that the listener sends to itself.
 constexpr auto probe_timeout = 5'000ms;
@@ -34,23 +32,18 @@ Error listener_on_read_only_server() {
         std::move(details)};
 }
 
-std::string random_channel() {
-    std::random_device random;
-    return fmt::format("rowq_{:08x}{:08x}", random(), random());
-}
-
 } // namespace
 
 Listener::Listener(
-    const runtime::Runtime& runtime, db::Database& database, const std::set<std::string>& channels,
+    db::Database& database, const std::set<std::string>& channels,
     std::chrono::milliseconds interval, Callbacks callbacks)
     : database_(database),
-      probe_channel_(random_channel()),
+      probe_channel_(fmt::format("rowq_{:016x}", runtime::random_number())),
       notify_(sql::dialect_for(database.kind()).notify().value()),
       read_only_(sql::dialect_for(database.kind()).read_only().value()),
       interval_(std::clamp(interval, 1'000ms, 30'000ms)),
       callbacks_(std::move(callbacks)),
-      service_(runtime, [this](auto) { return step(); }) {
+      service_(runtime::Runtime(), [this](auto) { return step(); }) {
     const auto& dialect = sql::dialect_for(database.kind());
     for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel).value());
     listen_.emplace_back(dialect.listen(probe_channel_).value());
@@ -96,23 +89,24 @@ runtime::Time Listener::step() {
         if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
     }
     const int earlier = reconnects_++;
-    return SteadyClock::now() + (earlier > 0 ? backoff.delay(earlier) : 0us);
+    return service_.timeline().now() + (earlier > 0 ? backoff.delay(earlier) : 0us);
 }
 
 // Dispatches notifications. Returns true when
 // asked to stop, false if the probe is lost. Throws on a disconnect or a read-only server.
 bool Listener::receive(db::Pool::Loan& loan, const std::stop_token& stop) {
+    const auto& timeline = service_.timeline();
     bool probe_received = false;
-    const auto since = SteadyClock::now();
-    auto next_heartbeat = SteadyClock::now() + std::min(probe_timeout, 2 * interval_);
+    const auto since = timeline.now();
+    auto next_heartbeat = timeline.now() + std::min(probe_timeout, 2 * interval_);
     for (interrupted_.clear(); !stop.stop_requested(); interrupted_.clear()) {
         int socket = -1;
         std::vector<db::Notification> arrived;
-        const auto now = SteadyClock::now();
+        const auto now = timeline.now();
         loan.if_unused([&](db::Connection& connection) {
             if (probe_received && now >= next_heartbeat) {
                 check_server(connection);
-                next_heartbeat = SteadyClock::now() + 3 * interval_;
+                next_heartbeat = timeline.now() + 3 * interval_;
             }
             arrived = connection.notifications();
             socket = connection.socket();
@@ -125,10 +119,12 @@ bool Listener::receive(db::Pool::Loan& loan, const std::stop_token& stop) {
         }
         if (!arrived.empty()) callbacks_.received(arrived);
         if (socket >= 0 && !probe_received && now >= next_heartbeat) return false;
-        if (database_.pool()->last_read_only() >= since && now >= since + failover_check_interval)
+        if (timeline.from_real(database_.pool()->last_read_only()) >= since &&
+            now >= since + failover_check_interval)
             throw listener_on_read_only_server();
         const auto next_check = now + failover_check_interval;
-        interrupted_.wait(socket, socket >= 0 ? std::min(next_heartbeat, next_check) : next_check);
+        const auto until = socket >= 0 ? std::min(next_heartbeat, next_check) : next_check;
+        interrupted_.wait(socket, timeline.deadline(until).time());
     }
     return true;
 }

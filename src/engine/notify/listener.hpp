@@ -38,9 +38,8 @@ public:
 
     // `interval` is the timeout of a heartbeat, and a third of the time between two. It is clamped to 1 to 30 s.
     Listener(
-        const runtime::Runtime& runtime, db::Database& database,
-        const std::set<std::string>& channels, std::chrono::milliseconds interval,
-        Callbacks callbacks);
+        db::Database& database, const std::set<std::string>& channels,
+        std::chrono::milliseconds interval, Callbacks callbacks);
 
 private:
     // Lasts as long as one connection, and returns when to open the next.
@@ -60,7 +59,7 @@ private:
     std::size_t missed_probes_ = 0;      // consecutive probes that did not arrive
     platform::PollableFlag interrupted_; // by a stop, or after the pool has used the connection
     std::unique_ptr<db::Pool::Loan> first_session_;
-    runtime::Service service_;
+    runtime::Service service_; // has a runtime of its own, because its step does not end
 };
 
 } // namespace rowq::detail::notify

@@ -30,7 +30,7 @@ Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database, bool
     : database_(database),
       statement_(enabled ? sql::dialect_for(database.kind()).notify() : std::nullopt),
       service_(runtime, [this](auto) {
-          return send_pending() ? runtime::Time::clock::now() + min_send_interval : runtime::never;
+          return send_pending() ? database_.timeline().now() + min_send_interval : runtime::never;
       }) {}
 
 void Notifier::finish() {

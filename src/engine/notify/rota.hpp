@@ -11,6 +11,8 @@
 // notification or poll of any other, and the membership soon expires.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -35,7 +37,7 @@ struct Announcement {
 // One subscription's view. Does no I/O. Not thread safe.
 class Rota {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     // A member renews its announcement after two thirds of this time, if jobs still arrive.
     static constexpr std::chrono::seconds membership{30};

@@ -237,12 +237,14 @@ void StartupChecks::add_missing_privileges(const std::vector<std::string>& missi
 Findings StartupChecks::check_clock(const Clock& clock) const {
     const bool lease = request_.table.strategy() == ClaimStrategy::lease;
     // Read the clock for every strategy: a database-based clock synchronizes on first use.
-    const auto before = clock.now();
+    const auto skipped = database_.timeline().skipped(); // a test cannot move a server's clock
+    const auto before = clock.now() - skipped;
     if (!lease && !request_.table.has(Role::due_at)) return {};
     const auto result = read(dialect_.server_clock());
     const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
     const auto limit = lease ? request_.lease / 4 : max_clock_skew;
-    if (!server || (*server >= before - limit && *server <= clock.now() + limit)) return {};
+    if (!server || (*server >= before - limit && *server <= clock.now() - skipped + limit))
+        return {};
     const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(before - *server);
     const auto message = fmt::format(
         "this host's clock is {} ms {} the database's, {}", std::abs(skew.count()),

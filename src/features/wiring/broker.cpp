@@ -2,6 +2,7 @@
 #include "engine/broker/broker_core.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/workflow.hpp"
+#include "foundation/runtime/deadline.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -50,7 +51,7 @@ void Broker::stop() {
 }
 void Broker::abort_database_calls() {
     if (core_->process().is_current())
-        core_->database()->set_shutdown_deadline(std::chrono::steady_clock::now());
+        core_->database()->set_shutdown_deadline(detail::runtime::Deadline::after({}).time());
 }
 void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();

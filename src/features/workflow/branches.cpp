@@ -59,7 +59,7 @@ void Branches::set_patience(const Patience& patience) {
 }
 
 void Branches::note_activity(const Branch& branch) {
-    last_activity_ = Steady::now();
+    last_activity_ = timeline_.now();
     if (branch.id != Branch::main || calls_ > 1) awake_until_ = last_activity_ + idle_time;
 }
 
@@ -71,7 +71,7 @@ void Branches::note_refused_call(const Branch& branch) {
     has_cut_off_ |= !was_idle && !branch.is_in_catch;
 }
 
-Branches::Steady::time_point Branches::suspension_time(bool has_busy_branch) const {
+Branches::Time Branches::suspension_time(bool has_busy_branch) const {
     if (!has_busy_branch && patience_.earlier_cutoffs == 0) return awake_until_;
     return std::min(
         last_activity_ + patience_.first * (1U << static_cast<unsigned>(patience_.earlier_cutoffs)),
@@ -79,29 +79,30 @@ Branches::Steady::time_point Branches::suspension_time(bool has_busy_branch) con
 }
 
 void Branches::wait(const Branch& branch, Waits waits, std::chrono::microseconds look_again) {
-    const auto return_at = Steady::now() + look_again;
+    const auto return_at = timeline_.now() + look_again;
     std::unique_lock lock(mutex_);
     const auto own = blocked_.insert(blocked_.end(), std::move(waits));
     waiting_branches_.insert(branch.id);
     const auto is_over = [&] { return halted_by_ || is_closed_ || branch.stop.stop_requested(); };
     const auto all_are_blocked = [&] { return calls_ == blocked_.size(); };
-    while (!is_over() && Steady::now() < return_at) {
+    while (!is_over() && timeline_.now() < return_at) {
         if (!all_are_blocked()) {
-            changed_.wait_until(
-                lock, branch.stop, return_at, [&] { return is_over() || all_are_blocked(); });
+            timeline_.deadline(return_at).wait(
+                changed_, lock, branch.stop, [&] { return is_over() || all_are_blocked(); });
             continue;
         }
         const auto activity = last_activity_;
         const auto calls = calls_;
         const bool decides =
-            Steady::now() >= suspension_time(false) && std::next(own) == blocked_.end();
+            timeline_.now() >= suspension_time(false) && std::next(own) == blocked_.end();
         lock.unlock();
         const bool is_busy = decides && branch.others_are_busy && branch.others_are_busy(calls);
         lock.lock();
         if (is_over() || !all_are_blocked() || activity != last_activity_) continue;
-        if (const auto now = Steady::now(); !decides || now < suspension_time(is_busy)) {
+        if (const auto now = timeline_.now(); !decides || now < suspension_time(is_busy)) {
             const auto next = awake_until_ > now ? awake_until_ : now + inspection_interval;
-            changed_.wait_until(lock, branch.stop, std::min(next, return_at), is_over);
+            timeline_.deadline(std::min(next, return_at))
+                .wait(changed_, lock, branch.stop, is_over);
             continue;
         }
         waits_ = merged_waits(blocked_);

@@ -15,6 +15,7 @@
 // A handler that catches too much can therefore neither go on nor finish its job.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
 #include "storage/sql/workflow/workflow.hpp"
 
 #include <condition_variable>
@@ -29,15 +30,16 @@ class Branches {
 public:
     using Waits = std::vector<sql::Wait>;
 
-    using Steady = std::chrono::steady_clock;
+    using Time =
+        runtime::Time; // of the real timeline, because branches wait for each other's threads
 
     // How long the job stays awake after a call of a parallel branch, which often has another to make.
     static constexpr std::chrono::milliseconds idle_time{250};
 
     struct Patience {
-        int earlier_cutoffs = 0; // how many runs in a row have cut off a branch
-        Steady::time_point limit = Steady::time_point::max(); // suspends before the job times out
-        Steady::duration first =
+        int earlier_cutoffs = 0;  // how many runs in a row have cut off a branch
+        Time limit = Time::max(); // suspends before the job times out
+        runtime::Duration first =
             std::chrono::seconds(5); // outlasts most requests to other services
     };
     void set_patience(const Patience& patience);
@@ -65,16 +67,17 @@ public:
 private:
     void note_activity(const Branch& branch);
     void note_refused_call(const Branch& branch);
-    [[nodiscard]] Steady::time_point suspension_time(bool has_busy_branch) const;
+    [[nodiscard]] Time suspension_time(bool has_busy_branch) const;
 
     mutable std::mutex mutex_; // guards what follows
+    const runtime::Timeline timeline_ = runtime::Timeline::real();
     std::condition_variable_any changed_;
     std::size_t calls_ = 0;
     std::list<Waits> blocked_;                      // one element for each call that is in wait()
     std::multiset<std::uint64_t> waiting_branches_; // theirs; kept after the suspension
     Patience patience_;
-    Steady::time_point last_activity_ = {};
-    Steady::time_point awake_until_ = {};
+    Time last_activity_ = {};
+    Time awake_until_ = {};
     bool was_inspected_ = false; // Branch::others_are_busy was asked for the suspension
     bool has_cut_off_ = false;
     std::exception_ptr halted_by_;

@@ -59,7 +59,7 @@ void Call::fail(std::optional<std::string> value) {
 // otherwise take them for its compensation, which is safe but costs it its retry.
 void Call::open_failure() {
     if (branch.id != Branch::main && !branch.follows_failures_up_to)
-        std::this_thread::sleep_until(began_at_ + Branches::idle_time);
+        runtime::pause(Branches::idle_time - age_.elapsed());
     run->recorder.open_failure(record, branch);
 }
 

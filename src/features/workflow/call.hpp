@@ -2,6 +2,7 @@
 #pragma once
 
 #include "features/workflow/run.hpp"
+#include "foundation/runtime/deadline.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -36,7 +37,7 @@ private:
     void open_failure();
     void end() noexcept;
 
-    const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
+    const runtime::Stopwatch age_;
     bool has_name_ = false;
 };
 

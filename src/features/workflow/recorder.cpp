@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace rowq::detail::workflow {
 
@@ -139,7 +138,7 @@ void Recorder::apply_earlier_cutoffs() {
         patience.earlier_cutoffs = parse_number<int>(stored->value.value_or("")).value_or(0);
     const auto job = job_.lock();
     if (const auto timeout = job ? job->timeout() : std::nullopt)
-        patience.limit = job->started_at() + *timeout * 3 / 4;
+        patience.limit = runtime::Timeline::real().now() + *timeout * 3 / 4 - job->run_time();
     branches_.set_patience(patience);
 }
 
@@ -167,7 +166,7 @@ std::optional<Record> Recorder::find(const StepName& name) {
 
 void Recorder::open_failure(Record& failure, const Branch& branch) {
     const std::lock_guard lock(mutex_);
-    confirmed_at_ = Steady::time_point::min();
+    confirmed_at_ = runtime::Time::min();
     if (failure.state == Record::State::retry)
         failure.ended = journal().next_position(store_.next_serial());
     journal().open_failure(failure, branch);
@@ -212,11 +211,11 @@ void Recorder::check_stop() {
 }
 
 void Recorder::check_stop_in_database() {
-    if (confirmed_at_.load() > Steady::now() - max_confirmation_age) return;
+    if (confirmed_at_.load() > store_.timeline().now() - max_confirmation_age) return;
     if (store_.read(store_.statements().select_if_job_may_go_on(id_, attempt_, reads_requests_))
             .rows() == 0)
         halt(std::make_exception_ptr(Interrupted()));
-    confirmed_at_ = Steady::now();
+    confirmed_at_ = store_.timeline().now();
 }
 
 void Recorder::halt(const std::exception_ptr& cause) {
@@ -250,7 +249,7 @@ Effects Recorder::statements_to_store(Record& record) {
     std::ranges::move(store_.store_record(key_, record), std::back_inserter(changes));
     // Merged with the insert before it, this one would have no count of its own.
     changes.back().query = std::exchange(changes.back().inserts, nullptr)->front();
-    if (record.name.type == StepName::Type::step) confirmed_at_ = Steady::time_point::min();
+    if (record.name.type == StepName::Type::step) confirmed_at_ = runtime::Time::min();
     return changes;
 }
 
@@ -270,7 +269,7 @@ std::optional<std::string> Recorder::store(Record& record) {
                                         error.cause() == ErrorCause::read_only;
             const auto job = job_.lock();
             if (!is_unreachable || tries == max_tries || !job || job->must_stop()) throw;
-            std::this_thread::sleep_for(backoff.delay(tries));
+            runtime::pause(backoff.delay(tries));
         }
 }
 
@@ -286,7 +285,7 @@ bool Recorder::store_if_job_may_go_on(const Record& record) {
         record.name.type == StepName::Type::step && record.state == Record::State::done;
     const bool is_stored = writer_.store_if_job_may_go_on(
         {store_.promise_of(key_, record), id_, attempt_, reads_requests_, is_value});
-    confirmed_at_ = is_stored ? Steady::now() : Steady::time_point::min();
+    confirmed_at_ = is_stored ? store_.timeline().now() : runtime::Time::min();
     return is_stored;
 }
 

@@ -12,6 +12,7 @@
 #include "features/workflow/branches.hpp"
 #include "features/workflow/journal.hpp"
 #include "features/workflow/step_writer.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -62,8 +63,6 @@ public:
     void add_effects(lifecycle::Event event, Effects& effects);
 
 private:
-    using Steady = std::chrono::steady_clock;
-
     [[nodiscard]] Journal& journal(); // needs the mutex
     void load();
     void apply_earlier_progress();
@@ -86,7 +85,7 @@ private:
     bool reads_requests_ = false;
 
     // When the database last confirmed that the job may go on, or min() if a step has run since.
-    std::atomic<Steady::time_point> confirmed_at_ = Steady::now();
+    std::atomic<runtime::Time> confirmed_at_ = store_.timeline().now();
     std::atomic<bool> has_caught_up_ = false; // with the earlier runs
     std::atomic<bool> has_progressed_ = false;
     std::atomic<bool> is_loaded_ = false; // the next three members no longer change

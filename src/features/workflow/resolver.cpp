@@ -129,13 +129,14 @@ Resolver::Time Resolver::resolve_due(Time now) {
             has_more = consume_wakeups();
     });
     if (polls) agenda_.repeat(&resolving_);
-    const auto ended = Time::clock::now();
+    const auto ended = store_->timeline().now();
     lock.lock();
     next_pass_ = ended;
     if (!succeeded)
         next_pass_ += 100ms;
     else if (changes_ == changes && !has_more)
-        next_pass_ += std::min<Time::duration>(10 * (ended - now), 50ms);
+        next_pass_ =
+            store_->timeline().after_rest(std::min<Time::duration>(10 * (ended - now), 50ms));
     is_notified_ |= has_more;
     if (is_notified_) return next_pass_;
     const auto until_timer = std::clamp<std::chrono::microseconds>(
@@ -163,6 +164,7 @@ bool Resolver::poll(bool checks_all_timeouts) {
     };
     const auto now = store_->now(), next_wakeup = time_at(0);
     auto next_check = time_at(1);
+    next_due_time_ = std::min(next_wakeup, next_check);
     if (!sql::can_wait(store_->statements().table())) return false;
     if (!checks_all_timeouts && !(has_own_timeout && next_check <= now) &&
         next_check > now - maintainer_delay)
@@ -248,7 +250,9 @@ void Resolver::resolve_or_isolate(const Names& jobs) try {
     const auto now = store_->now();
     Effects retries;
     for (const auto& job : jobs)
-        recheck_job(*store_, job, retries, now + 1s * (1 + static_cast<int>(4 * random_jitter())));
+        recheck_job(
+            *store_, job, retries,
+            now + 1s * (1 + static_cast<int>(4 * store_->timeline().jitter())));
     store_->write_briefly(retries);
 }
 
@@ -303,18 +307,21 @@ bool Resolver::sweep(const std::optional<std::string>& position) {
 
 void Resolver::catch_up() {
     const std::lock_guard pass_lock(pass_mutex_);
-    if (!is_usable(Time::clock::now())) return;
+    if (!is_usable(store_->timeline().now())) return;
     agenda_.withdraw();
     for (auto before = SIZE_MAX; std::exchange(before, changes_) != changes_;) {
         for (bool has_more = poll(true); has_more;) has_more = consume_wakeups();
     }
     prune_promises(*store_, oldest_job_);
+    if (next_due_time() <= store_->now())
+        static_cast<void>(poll(true)); // that time has been dealt with
 }
 
 // With a backlog, works half of the time.
 Resolver::Time Resolver::prune(Time now) {
     bool has_more = false;
-    if (!store_->is_open() || !next_promise_check_.poll().maintains()) return now + agenda_interval;
+    if (!store_->is_open() || !next_promise_check_.poll().maintains())
+        return pruning_.next_tick(agenda_interval);
     attempt("delete expired results", [&] {
         const auto next = Store::read_briefly(
             sql::select_next_promise_check(store_->statements()), next_promise_check_);
@@ -322,7 +329,7 @@ Resolver::Time Resolver::prune(Time now) {
             clamped_time<std::chrono::microseconds>(next.at(0, 0)) <= store_->now())
             has_more = prune_promises(*store_, oldest_job_);
     });
-    return has_more ? now + 2 * (Time::clock::now() - now)
+    return has_more ? store_->timeline().after_rest(store_->timeline().now() - now)
                     : next_promise_check_.repeat(&pruning_, pruning_interval);
 }
 

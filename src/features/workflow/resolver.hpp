@@ -38,6 +38,8 @@ public:
     void write_soon(claim::Effect statement);
     // Does all work that is due, on the calling thread.
     void catch_up();
+    // Of the wake-ups and timeouts that the last poll has seen; Timestamp::max() if there were none.
+    [[nodiscard]] Timestamp next_due_time() const noexcept { return next_due_time_; }
 
 private:
     using Time = runtime::Time;
@@ -61,6 +63,7 @@ private:
 
     const std::shared_ptr<Store> store_;
     const Callbacks callbacks_;
+    std::atomic<Timestamp> next_due_time_ = Timestamp::max();
     OldestJob oldest_job_;
     control::PolledRead next_promise_check_; // for pruning_
 

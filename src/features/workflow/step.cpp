@@ -116,7 +116,8 @@ bool StepCall::fail(const StepFailed& failure) {
     ++record.failed_attempts;
     const Backoff backoff{options_.backoff, std::max(options_.backoff, options_.max_backoff)};
     const std::chrono::microseconds delay =
-        chosen == retry() ? backoff.delay(record.failed_attempts, random_jitter()) : chosen.delay();
+        chosen == retry() ? backoff.delay(record.failed_attempts, call_.store.timeline().jitter())
+                          : chosen.delay();
     record.retry_at = call_.store.now() + std::min<std::chrono::microseconds>(delay, max_duration);
     record.value = encode_failure(failure);
     run().recorder.store(record);

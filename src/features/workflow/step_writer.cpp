@@ -1,5 +1,6 @@
 #include "features/workflow/step_writer.hpp"
 
+#include "foundation/runtime/deadline.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
 #include <algorithm>
@@ -24,8 +25,9 @@ bool StepWriter::store_if_job_may_go_on(const Request& request) {
     Queued own{request};
     std::unique_lock lock(mutex_);
     queue_.push_back(&own);
-    own.changed.wait_for(
-        lock, max_time_in_queue, [&] { return own.is_taken || writes_ < max_step_writes; });
+    runtime::Deadline::after(max_time_in_queue).wait(own.changed, lock, [&] {
+        return own.is_taken || writes_ < max_step_writes;
+    });
     if (own.is_taken) {
         own.changed.wait(lock, [&] { return own.result.has_value(); });
         return own.result.value();

@@ -26,10 +26,17 @@ std::string too_large(std::string_view what, std::size_t bytes) {
         bytes, max_value_bytes);
 }
 
+// Without a database, the store refuses every call, so its time does not matter.
+static runtime::Timeline timeline_of(const std::weak_ptr<db::Database>& database) {
+    const auto open = database.lock();
+    return open ? open->timeline() : runtime::Timeline::real();
+}
+
 Store::Store(
     std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
     std::weak_ptr<notify::Notifier> notifier, TableSpec table)
     : database_(std::move(database)),
+      timeline_(timeline_of(database_)),
       clock_(std::move(clock)),
       notifier_(std::move(notifier)),
       described_(std::move(table)) {}
@@ -94,7 +101,7 @@ std::int64_t Store::next_serial() const {
     static std::atomic<std::int64_t> last = 0;
     const std::int64_t wanted =
         std::min<std::int64_t>(now().time_since_epoch().count(), INT64_MAX / 1'024) * 1'000 +
-        static_cast<std::int64_t>(random_jitter() * 1'000);
+        static_cast<std::int64_t>(runtime::Timeline::real().jitter() * 1'000);
     auto seen = last.load();
     while (!last.compare_exchange_weak(seen, std::max(wanted, seen + 1))) {
     }

@@ -9,6 +9,7 @@
 #include "engine/notify/notifier.hpp"
 #include "features/workflow/record.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/database.hpp"
 #include "storage/db/fork.hpp"
 #include "storage/sql/workflow/workflow.hpp"
@@ -63,6 +64,7 @@ public:
     [[nodiscard]] bool is_open() const noexcept { return opened_ != nullptr; }
     [[nodiscard]] std::shared_ptr<db::Database> database() const; // throws `closed`
     [[nodiscard]] const TableSpec& described() const noexcept { return described_; }
+    [[nodiscard]] const runtime::Timeline& timeline() const noexcept { return timeline_; }
     [[nodiscard]] Timestamp now() const { return clock_->now(); }
     // Increases within a process. It is about the time in nanoseconds since 1970.
     [[nodiscard]] std::int64_t next_serial() const;
@@ -128,6 +130,7 @@ public:
 private:
     db::OwningProcess process_;
     const std::weak_ptr<db::Database> database_;
+    const runtime::Timeline timeline_;
     const std::shared_ptr<const Clock> clock_;
     const std::weak_ptr<notify::Notifier> notifier_;
     const TableSpec described_;

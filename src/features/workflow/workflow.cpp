@@ -115,6 +115,12 @@ public:
         for (const auto& table : tables_) table.second.resolver->catch_up();
     }
 
+    std::vector<Timestamp> due_times() const override {
+        std::vector<Timestamp> all;
+        for (const auto& table : tables_) all.push_back(table.second.resolver->next_due_time());
+        return all;
+    }
+
 private:
     struct JobTable {
         std::shared_ptr<Store> store;
@@ -154,19 +160,20 @@ void poll_until(
     std::chrono::milliseconds timeout, const std::stop_token& stop,
     const std::function<bool()>& is_done) {
     using namespace std::chrono_literals;
-    using Steady = std::chrono::steady_clock;
-    const auto start = Steady::now();
-    const auto deadline = start + std::clamp<std::chrono::milliseconds>(timeout, {}, max_duration);
+    const runtime::Stopwatch waiting;
+    const auto deadline =
+        runtime::Deadline::after(std::clamp<std::chrono::milliseconds>(timeout, {}, max_duration));
     std::mutex mutex;
     std::unique_lock lock(mutex);
     std::condition_variable_any stopped;
-    auto asked_at = start;
-    for (bool done = is_done(); !done && Steady::now() < deadline && !stop.stop_requested();) {
-        const auto pause = std::clamp<Steady::duration>((Steady::now() - start) / 4, 2ms, 200ms) +
-                           std::min<Steady::duration>(4 * (Steady::now() - asked_at), 2s);
-        stopped.wait_until(
-            lock, stop, std::min(Steady::now() + pause, deadline), [] { return false; });
-        asked_at = Steady::now();
+    runtime::Stopwatch asking;
+    for (bool done = is_done(); !done && !deadline.has_passed() && !stop.stop_requested();) {
+        const auto pause = std::clamp<runtime::Duration>(waiting.elapsed() / 4, 2ms, 200ms) +
+                           std::min<runtime::Duration>(4 * asking.elapsed(), 2s);
+        std::min(runtime::Deadline::after(pause), deadline).wait(stopped, lock, stop, [] {
+            return false;
+        });
+        asking = {};
         try {
             done = is_done();
         } catch (const Error& error) {

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 
 namespace rowq::detail {
 
@@ -21,13 +20,5 @@ struct Backoff {
         return full - std::chrono::duration_cast<std::chrono::microseconds>(full * (jitter / 2));
     }
 };
-
-// A random `jitter` for Backoff::delay(), for code that has no injected source of randomness.
-// It is a multiplicative hash of the time, so forked processes do not repeat each other's values.
-[[nodiscard]] inline double random_jitter() noexcept {
-    const auto ticks = std::chrono::steady_clock::now().time_since_epoch().count();
-    return static_cast<double>(static_cast<std::uint64_t>(ticks) * 0x9e3779b97f4a7c15U >> 11U) *
-           0x1p-53;
-}
 
 } // namespace rowq::detail

@@ -3,6 +3,7 @@
 #include "foundation/runtime/background.hpp"
 #include "foundation/runtime/thread_pool.hpp"
 
+#include <array>
 #include <condition_variable>
 #include <exception>
 #include <mutex>
@@ -12,76 +13,144 @@
 
 namespace rowq::detail::runtime {
 
+namespace {
+
+thread_local const void* runtime_of_step = nullptr; // whose step this thread is running
+
+// When a step that is due at `due` stops waiting for the step before it, and gets a thread of its own.
+Time end_of_patience(Time due) noexcept {
+    return due == never ? never : due + Runtime::max_step_delay;
+}
+
+} // namespace
+
+bool in_background() noexcept { return runtime_of_step != nullptr; }
+
+// Two threads sleep. One wakes when the next step is due, and runs all due steps in turn. The other wakes
+// max_step_delay later, and takes over if the first is blocked. So any number of short steps that are due
+// together cost two wake-ups. Except for serve(), the methods need the mutex.
 struct Runtime::Core {
-    Core() = default;
+    struct Sleeper {
+        std::optional<Deadline> alarm; // empty while no thread sleeps here
+        std::condition_variable woken;
+    };
+
+    explicit Core(Timeline followed) : timeline(std::move(followed)) {}
     Core(const Core&) = delete;
     Core& operator=(const Core&) = delete;
 
     ~Core() {
         const std::lock_guard lock(mutex);
         closing = true;
-        rescheduled.notify_all();
+        for (auto& sleeper : sleepers) sleeper.woken.notify_one();
     }
 
-    void keep_time() {
+    void add_thread() {
+        threads.run([this] { serve(); });
+        has_thread = is_thread_starting = true;
+    }
+
+    void serve() {
         std::unique_lock lock(mutex);
+        is_thread_starting = false;
         while (!closing) {
-            if (auto* const timer = timers.take_due(Time::clock::now())) {
-                lock.unlock();
-                dispatch(static_cast<Service&>(*timer));
-                lock.lock();
-                continue;
+            if (auto* const timer = timers.take_due(timeline.now())) {
+                wake_a_thread_by(end_of_patience(timers.next()));
+                ++running_steps;
+                static_cast<Service*>(timer)->run(lock);
+                --running_steps;
+                step_ended.notify_all();
+            } else if (!sleep(lock)) {
+                return wake_a_thread_by(timers.next());
             }
-            const Time until = sleeps_until = timers.next();
-            if (until == never)
-                rescheduled.wait(lock);
-            else
-                rescheduled.wait_until(lock, until);
-            sleeps_until = Time::min();
         }
     }
 
-    void dispatch(Service& service) {
-        try {
-            threads.run([&service] { service.run(); });
-        } catch (const std::system_error&) { // without a thread, late is better than never
-            service.run();
+    // Returns false at once if enough threads sleep already.
+    bool sleep(std::unique_lock<std::mutex>& lock) {
+        const auto own = std::ranges::find_if(sleepers, [](const auto& one) { return !one.alarm; });
+        if (own == sleepers.end()) return false;
+        const Time next = timers.next();
+        const auto alarm =
+            timeline.deadline(a_thread_wakes_by(next) ? end_of_patience(next) : next);
+        own->alarm = alarm;
+        alarm.wait(own->woken, lock);
+        own->alarm.reset();
+        return true;
+    }
+
+    [[nodiscard]] bool a_thread_wakes_by(Time time) const noexcept {
+        return is_thread_starting || std::ranges::any_of(sleepers, [&](const auto& one) {
+                   return one.alarm && *one.alarm <= timeline.deadline(time);
+               });
+    }
+
+    void wake_a_thread_by(Time time) noexcept try {
+        if (time == never || a_thread_wakes_by(time)) return;
+        for (auto& sleeper : sleepers) {
+            if (!sleeper.alarm) continue;
+            sleeper.alarm = Deadline(); // it chooses a new alarm itself
+            return sleeper.woken.notify_one();
         }
+        add_thread();
+    } catch (const std::exception&) {
+        return; // out of threads: the step waits for one that is running
     }
 
-    // Call with the mutex held, after a timer may have become due earlier.
-    void reschedule() {
-        if (timers.next() < sleeps_until) rescheduled.notify_all();
+    // A step that wakes a service is usually about to end, and its thread can then run that service.
+    void wake(TimerQueue::Timer& timer, Time at) {
+        timers.wake(timer, std::max(at, timeline.now()));
+        wake_a_thread_by(runtime_of_step == this ? end_of_patience(timers.next()) : timers.next());
     }
 
+    const Timeline timeline;
+    const Time first_tick = timeline.now();
     std::mutex mutex;
-    std::condition_variable rescheduled;
     std::condition_variable step_ended;
     TimerQueue timers;
-    Time sleeps_until = Time::min(); // min() while keep_time() is awake
-    bool keeps_time = false;
+    std::array<Sleeper, 2> sleepers;
+    std::size_t running_steps = 0;
+    bool has_thread = false;
+    bool is_thread_starting = false;
     bool closing = false;
-    ThreadPool threads; // declared last, because its tasks use the other members
+    // Declared last, because its tasks use the other members. A further thread that a slow heartbeat needs lasts
+    // until the next heartbeat.
+    ThreadPool threads{"rowq-service", std::chrono::seconds(10)};
 };
 
-Runtime::Runtime() : core_(std::make_shared<Core>()) {}
+Runtime::Runtime(Timeline timeline) : core_(std::make_shared<Core>(std::move(timeline))) {}
+
+const Timeline& Runtime::timeline() const noexcept { return core_->timeline; }
+
+bool Runtime::wait_until_idle(Deadline deadline) const {
+    auto& core = *core_;
+    std::unique_lock lock(core.mutex);
+    core.wake_a_thread_by(core.timers.next());
+    return deadline.wait(core.step_ended, lock, [&] {
+        return core.running_steps == 0 && core.timers.next() > core.timeline.now();
+    });
+}
 
 Service::Service(const Runtime& runtime, Step step, Backoff backoff)
     : core_(runtime.core_), step_(std::move(step)), backoff_(backoff) {}
 
+const Timeline& Service::timeline() const noexcept { return core_->timeline; }
+
+Time Service::next_tick(Duration interval) const noexcept {
+    const Time now = timeline().now();
+    return now + interval - (now - core_->first_tick) % interval;
+}
+
 void Service::start(Time at) {
     const std::lock_guard lock(core_->mutex);
-    if (!core_->keeps_time) core_->threads.run([core = core_.get()] { core->keep_time(); });
-    core_->keeps_time = true;
+    if (!core_->has_thread) core_->add_thread();
     core_->timers.start(*this);
-    core_->timers.wake(*this, at);
-    core_->reschedule();
+    core_->wake(*this, at);
 }
 
 void Service::wake(Time at) noexcept {
     const std::lock_guard lock(core_->mutex);
-    core_->timers.wake(*this, at);
-    core_->reschedule();
+    core_->wake(*this, at);
 }
 
 void Service::request_stop() noexcept {
@@ -92,9 +161,9 @@ void Service::request_stop() noexcept {
     stop_.request_stop();
 }
 
-bool Service::wait(Time deadline) const noexcept {
+bool Service::wait(Deadline deadline) const noexcept {
     std::unique_lock lock(core_->mutex);
-    return core_->step_ended.wait_until(lock, deadline, [&] { return !running(); });
+    return deadline.wait(core_->step_ended, lock, [&] { return !running(); });
 }
 
 void Service::stop() noexcept {
@@ -109,38 +178,27 @@ std::string Service::error() const {
     return error_;
 }
 
-namespace {
-thread_local bool is_in_step = false;
-}
-
-bool in_background() noexcept { return is_in_step; }
-
-// The service may be destroyed as soon as this releases the mutex for the last time.
-void Service::run() noexcept {
-    auto& core = *core_;
-    std::unique_lock lock(core.mutex);
+void Service::run(std::unique_lock<std::mutex>& lock) noexcept {
     thread_ = std::this_thread::get_id();
     lock.unlock();
     Time next = never;
     std::optional<std::string> failure;
-    is_in_step = true;
+    runtime_of_step = core_.get();
     try {
-        next = step_(Time::clock::now());
+        next = step_(timeline().now());
     } catch (const std::exception& error) {
         failure = error.what();
     } catch (...) {
         failure = "unknown exception";
     }
-    is_in_step = false;
+    runtime_of_step = nullptr;
     lock.lock();
     if (failure)
-        core.timers.fail(*this, Time::clock::now() + backoff_.delay(failures() + 1));
+        core_->timers.fail(*this, timeline().now() + backoff_.delay(failures() + 1));
     else
-        core.timers.finish(*this, next);
+        core_->timers.finish(*this, next);
     error_ = std::move(failure).value_or("");
     thread_ = {};
-    core.reschedule();
-    core.step_ended.notify_all();
 }
 
 } // namespace rowq::detail::runtime

@@ -1,5 +1,5 @@
-// Periodic and timed work. One thread keeps the timers, and each step runs on a thread of a pool
-// that grows on demand, so a service that blocks delays no other.
+// Periodic and timed work. Steps that are due together take turns on one thread, which keeps an idle process
+// asleep. If a step blocks, the others move to further threads.
 #pragma once
 
 #include "foundation/base/backoff.hpp"
@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -18,7 +19,15 @@ namespace rowq::detail::runtime {
 // happen inside a step.
 class Runtime {
 public:
-    Runtime();
+    // How long a step that blocks can delay the steps of other services.
+    static constexpr std::chrono::milliseconds max_step_delay{10};
+
+    explicit Runtime(Timeline timeline = Timeline::real());
+
+    [[nodiscard]] const Timeline& timeline() const noexcept;
+    // Waits until no step is running or due, also after Timeline::skip(). Returns false at the deadline. A
+    // service whose step never ends, such as a listener, therefore needs a runtime of its own.
+    [[nodiscard]] bool wait_until_idle(Deadline deadline) const;
 
 private:
     friend class Service;
@@ -45,6 +54,11 @@ public:
     Service(const Service&) = delete;
     Service& operator=(const Service&) = delete;
 
+    [[nodiscard]] const Timeline& timeline() const noexcept;
+    // The next of the times that are `interval` apart. They are the same for all services of a runtime, so
+    // services that repeat by them share a wake-up.
+    [[nodiscard]] Time next_tick(Duration interval) const noexcept;
+
     // Lets the service run, first at `at`. Calling it again is like wake(). Throws std::system_error
     // if the runtime has no thread yet and cannot create one.
     void start(Time at = {});
@@ -56,7 +70,7 @@ public:
     // Prevents further steps, for good, and triggers stop_token(). Does not wait.
     void request_stop() noexcept;
     // Waits until no step is running. Returns false if one still is at `deadline`.
-    [[nodiscard]] bool wait(Time deadline) const noexcept;
+    [[nodiscard]] bool wait(Deadline deadline) const noexcept;
     // Calls request_stop(), and waits for a running step unless that is the caller.
     void stop() noexcept;
 
@@ -70,7 +84,7 @@ public:
 private:
     friend Runtime::Core;
 
-    void run() noexcept;
+    void run(std::unique_lock<std::mutex>& lock) noexcept; // releases the lock during the step
 
     const std::shared_ptr<Runtime::Core> core_;
     const Step step_;

@@ -1,61 +1,57 @@
-// Starts a thread whenever no idle one is available, so a task never waits for another task.
 #include "foundation/runtime/thread_pool.hpp"
 
-#include <chrono>
+#include "foundation/platform/threads.hpp"
+
+#include <algorithm>
 #include <utility>
 
 namespace rowq::detail {
 
 namespace {
+thread_local bool is_thread_kept = false;
+}
 
-constexpr std::chrono::seconds max_idle{1};
-
-} // namespace
+void ThreadPool::keep_this_thread() noexcept { is_thread_kept = true; }
 
 ThreadPool::~ThreadPool() {
     std::unique_lock lock(mutex_);
     stopping_ = true;
-    changed_.notify_all();
-    changed_.wait(lock, [&] { return threads_.empty(); });
-    lock.unlock();
-    if (ended_.joinable()) ended_.join();
+    for (auto& thread : idle_) thread.woken.notify_one();
+    exited_.wait(lock, [&] { return busy_.empty() && idle_.empty(); });
 }
 
 void ThreadPool::run(std::function<void()> task) {
     const std::lock_guard lock(mutex_);
-    tasks_.push_back(std::move(task));
-    // Not notify_one(): glibc before 2.41 can lose that wake-up.
-    if (tasks_.size() <= idle_) return changed_.notify_all();
-    const auto entry = threads_.emplace(threads_.end());
-    try {
-        *entry = std::thread([this, entry] { serve(entry); });
-    } catch (...) {
-        threads_.erase(entry);
-        tasks_.pop_back();
-        throw;
+    if (idle_.empty()) {
+        Threads added(1);
+        added.front().handle =
+            platform::start_thread(name_, [this, self = added.begin()] { serve(self); });
+        idle_.splice(idle_.begin(), added);
     }
-    ++idle_;
+    idle_.front().task = std::move(task);
+    idle_.front().woken.notify_one();
+    busy_.splice(busy_.end(), idle_, idle_.begin());
 }
 
-void ThreadPool::serve(ThreadEntry self) {
+void ThreadPool::serve(Threads::iterator self) {
     std::unique_lock lock(mutex_);
-    while (changed_.wait_for(lock, max_idle, [&] { return !tasks_.empty() || stopping_; }) &&
-           !tasks_.empty()) {
-        auto task = std::move(tasks_.front());
-        tasks_.pop_front();
-        --idle_;
+    while (auto task = std::exchange(self->task, nullptr)) {
         lock.unlock();
         task();
         task = nullptr;
         lock.lock();
-        ++idle_;
+        self->is_kept = is_thread_kept;
+        const auto place =
+            self->is_kept ? idle_.begin() : std::ranges::find(idle_, false, &Thread::is_kept);
+        idle_.splice(place, busy_, self);
+        self->woken.wait_for(lock, self->is_kept ? max_idle_if_kept : max_idle_, [&] {
+            return self->task || stopping_;
+        });
     }
-    --idle_;
-    auto before = std::exchange(ended_, std::move(*self));
-    threads_.erase(self);
-    if (threads_.empty()) changed_.notify_all();
-    lock.unlock();
-    if (before.joinable()) before.join();
+    const auto before = std::exchange(ended_, std::move(self->handle));
+    idle_.erase(self);
+    exited_.notify_all();
+    lock.unlock(); // before the destructor of `before` joins it
 }
 
 } // namespace rowq::detail

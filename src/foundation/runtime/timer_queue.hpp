@@ -1,17 +1,13 @@
 // Decides which service runs next. It has no threads, locks or clock.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
+
 #include <algorithm>
-#include <chrono>
 #include <set>
 #include <utility>
 
 namespace rowq::detail::runtime {
-
-using Time = std::chrono::steady_clock::time_point;
-
-// The due time of a service that runs only when it is woken.
-inline constexpr Time never = Time::max();
 
 // Invariants: a timer is queued exactly while it is started, not stopped, not running and has a due
 // time. It therefore never runs twice at once. A wake-up is never lost: one that arrives before

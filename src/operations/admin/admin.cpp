@@ -5,6 +5,7 @@
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/bulk_change.hpp"
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/error_groups.hpp"
@@ -26,7 +27,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 namespace rowq::detail::admin { namespace {
@@ -65,7 +65,7 @@ void withdraw_requests(const JobTables& tables, const Id& id) {
 void request_and_wait(
     const Target& target, const control::JobCanceller& canceller, Effect effect,
     std::span<control::JobCanceller::Attempt> jobs, std::chrono::milliseconds wait) {
-    using std::chrono::milliseconds, std::chrono::steady_clock;
+    using std::chrono::milliseconds;
     constexpr milliseconds retry_interval{50};
     if (jobs.empty()) return;
     auto shared = require_shared_state(
@@ -77,9 +77,9 @@ void request_and_wait(
              job.fingerprint});
         shared.add_request(requests.back());
     }
-    const auto start = steady_clock::now();
+    const runtime::Stopwatch waiting;
     for (;;) {
-        const auto waited = std::chrono::floor<milliseconds>(steady_clock::now() - start);
+        const auto waited = std::chrono::floor<milliseconds>(waiting.elapsed());
         bool in_flight = false;
         for (std::size_t i = 0; i < jobs.size(); ++i) {
             if (jobs[i].result != CancelResult::requested) continue;
@@ -87,7 +87,7 @@ void request_and_wait(
             in_flight |= jobs[i].result == CancelResult::requested;
         }
         if (!in_flight || waited >= wait) return;
-        std::this_thread::sleep_for(std::min(retry_interval, wait - waited));
+        runtime::pause(std::min(retry_interval, wait - waited));
     }
 }
 

@@ -147,9 +147,9 @@ void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids
 // An action may take minutes, so each batch gets recent heartbeats.
 sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const Id> ids) {
     if (view.is_dead_letter_table) return view;
-    if (live_.available && std::chrono::steady_clock::now() - live_at_ > bulk_heartbeat_age) {
+    if (live_.available && live_age_.elapsed() > bulk_heartbeat_age) {
         live_ = read_live_state(tables_.target());
-        live_at_ = std::chrono::steady_clock::now();
+        live_age_ = {};
     }
     sql::JobView current{view.t, view.dead_letter_queue};
     for (const auto& id : ids) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "engine/control/transitions.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <functional>
@@ -54,7 +55,7 @@ private:
     Statements statements_;
     query::Inputs inputs_;
     LiveState live_;
-    std::chrono::steady_clock::time_point live_at_ = std::chrono::steady_clock::now();
+    runtime::Stopwatch live_age_;
     std::int64_t changed_ = 0;
 };
 

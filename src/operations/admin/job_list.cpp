@@ -4,6 +4,7 @@
 
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "storage/query/bind.hpp"
@@ -135,7 +136,6 @@ public:
     }
 
 private:
-    using SteadyClock = std::chrono::steady_clock;
     // A search reports its progress after each stretch of this size or duration.
     static constexpr std::int64_t max_rows = 20'000;
     static constexpr std::chrono::milliseconds max_time{100};
@@ -144,7 +144,7 @@ private:
     static constexpr int min_queries = 30;
 
     struct Stretch {
-        SteadyClock::time_point started = SteadyClock::now();
+        runtime::Stopwatch time = {};
         std::int64_t passed_rows = 0; // read, but not a match
         int queries = 0;
     };
@@ -162,7 +162,7 @@ private:
 
     // Rows that match are not counted, so that a large page can be filled.
     [[nodiscard]] bool stretch_has_ended() const {
-        const bool slow = SteadyClock::now() - stretch_.started > max_time;
+        const bool slow = stretch_.time.elapsed() > max_time;
         return stretch_.passed_rows >= max_rows ||
                (slow && (stretch_.passed_rows >= min_rows || stretch_.queries >= min_queries));
     }

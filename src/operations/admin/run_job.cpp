@@ -129,12 +129,12 @@ private:
     void wait_for_attempt(consume::Consumer& consumer) {
         const auto holds_job = [&] { return consumer.status().health.in_flight > 0; };
         bool was_made_due = false;
-        auto next_check = runtime::Time::clock::now();
+        runtime::Deadline next_check;
         while (!is_stopped_within(std::chrono::milliseconds(20))) {
             if (observer_->taken && !holds_job()) return;
-            if (observer_->taken || runtime::Time::clock::now() < next_check) continue;
+            if (observer_->taken || !next_check.has_passed()) continue;
             const auto found = explain(source_, id_);
-            next_check = runtime::Time::clock::now() + std::chrono::milliseconds(500);
+            next_check = runtime::Deadline::after(std::chrono::milliseconds(500));
             // If this run has failed the job meanwhile, its backoff must stand.
             if (!observer_->taken && needs_due_time(found, consumer.queue().table)) {
                 make_due(consumer.queue());
@@ -171,7 +171,7 @@ private:
 
     [[nodiscard]] bool is_stopped_within(std::chrono::milliseconds time) const {
         const auto& stop = core_.stop_requested();
-        return stop.wait(stop.descriptor(), runtime::Time::clock::now() + time);
+        return stop.wait(stop.descriptor(), runtime::Deadline::after(time).time());
     }
 
     static constexpr std::chrono::milliseconds claim_interval{100};

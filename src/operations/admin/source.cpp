@@ -41,7 +41,7 @@ Target Source::open() const try {
     auto catalog = require_table(*connection, table_);
     auto table = checked_table(dialect, control::with_registered_key(*connection, table_), catalog);
     catalog.indexes = read_indexes(*connection, table);
-    auto now = Clock().now();
+    auto now = connection->timeline().wall_time();
     if (const auto clock = dialect.server_clock())
         now = as_timestamp(query::fetch(*connection, *clock, {}).at(0, 0)).value();
     return {connection, *connection, dialect, std::move(table), std::move(catalog), now, options_};

@@ -182,7 +182,7 @@ std::string ColumnEvidence::summary() const {
 Timestamp database_time(db::Database& database) {
     const auto clock = sql::dialect_for(database.kind()).server_clock();
     return clock ? as_timestamp(query::fetch(database, *clock, {}).at(0, 0)).value()
-                 : Clock().now();
+                 : database.timeline().wall_time();
 }
 
 TableSurvey::TableSurvey(db::Database& database, std::string name)

@@ -3,6 +3,7 @@
 #include "foundation/platform/files.hpp"
 #include "foundation/platform/processes.hpp"
 #include "foundation/platform/system.hpp"
+#include "foundation/runtime/deadline.hpp"
 
 #include <rowq/log.hpp>
 
@@ -20,7 +21,6 @@
 #include <stdexcept>
 #include <string_view>
 #include <system_error>
-#include <thread>
 #include <vector>
 
 namespace rowq::detail::config {
@@ -80,7 +80,7 @@ pid_t start_password_command(const PasswordCommand& command, int output, int err
 // Collects the output and returns the wait status. Waits for the process rather than for the end of
 // its output, which an agent that it started may keep open.
 int wait_for_password_command(pid_t process, int input, std::string& output) {
-    const auto deadline = std::chrono::steady_clock::now() + password_timeout;
+    const auto deadline = runtime::Deadline::after(password_timeout);
     for (;;) {
         int status = 0;
         const bool ended = waitpid(process, &status, WNOHANG) != 0;
@@ -92,7 +92,7 @@ int wait_for_password_command(pid_t process, int input, std::string& output) {
         }
         const bool too_long = output.size() > max_password_output;
         if (ended && !too_long) return status;
-        if (too_long || std::chrono::steady_clock::now() >= deadline) {
+        if (too_long || deadline.has_passed()) {
             if (!ended && kill(-process, SIGKILL) == 0) waitpid(process, nullptr, 0);
             throw std::runtime_error(
                 too_long ? "the password command printed more than 64 KiB"
@@ -100,7 +100,7 @@ int wait_for_password_command(pid_t process, int input, std::string& output) {
                                "the password command did not finish within {} s",
                                password_timeout.count()));
         }
-        std::this_thread::sleep_for(std::chrono::milliseconds(2));
+        runtime::pause(std::chrono::milliseconds(2));
     }
 }
 

@@ -1,4 +1,6 @@
 // Assembles a scrape from the event counters, the broker's health and the backlog of tables.
+#include "foundation/platform/threads.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/metrics/backlog_series.hpp"
 #include "operations/metrics/event_metrics.hpp"
 #include "operations/metrics/families.hpp"
@@ -84,12 +86,10 @@ void collect_limits(
 // safe.
 class BacklogReader {
 public:
-    using Time = std::chrono::steady_clock::time_point;
-
     struct Reading {
         std::optional<TableStats> stats; // empty if the reading failed
         std::vector<LimitStatus> limits; // empty if they could not be read
-        Time ended;
+        runtime::Stopwatch age;
         std::optional<ScheduleStats> schedules; // empty if that part failed
     };
 
@@ -98,22 +98,23 @@ public:
 
     // Starts a reading, unless one is in progress or the latest is recent.
     void refresh() {
-        using std::chrono::steady_clock;
         const std::lock_guard lock(mutex_);
         adopt_finished_reading();
-        const auto now = steady_clock::now();
         if (in_progress_.valid()) return;
         if (latest_ &&
-            std::chrono::floor<std::chrono::milliseconds>(now - latest_->ended) < refresh_)
+            std::chrono::floor<std::chrono::milliseconds>(latest_->age.elapsed()) < refresh_)
             return;
-        started_ = now;
-        in_progress_ = std::async(std::launch::async, [this] {
+        waits_end_ = runtime::Deadline::after(max_reading_wait);
+        std::packaged_task<std::shared_ptr<const Reading>()> read([this] {
             auto stats = try_stats(admin_);
             const auto schedules = stats ? try_schedule_stats(admin_) : std::nullopt;
             auto limits = stats ? try_limits(admin_) : std::vector<LimitStatus>();
             return std::make_shared<const Reading>(
-                Reading{std::move(stats), std::move(limits), steady_clock::now(), schedules});
+                Reading{std::move(stats), std::move(limits), {}, schedules});
         });
+        auto result = read.get_future();
+        thread_ = platform::start_thread("rowq-backlog", std::move(read));
+        in_progress_ = std::move(result);
     }
 
     // Returns the latest finished reading, or null if there is none. First waits for a reading in
@@ -121,9 +122,9 @@ public:
     [[nodiscard]] std::shared_ptr<const Reading> latest() {
         std::unique_lock lock(mutex_);
         if (const auto reading = in_progress_; reading.valid()) {
-            const auto deadline = started_ + max_reading_wait;
+            const auto deadline = waits_end_;
             lock.unlock();
-            reading.wait_until(deadline);
+            deadline.wait(reading);
             lock.lock();
         }
         adopt_finished_reading();
@@ -133,8 +134,7 @@ public:
 private:
     // Requires mutex_.
     void adopt_finished_reading() {
-        if (in_progress_.valid() &&
-            in_progress_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+        if (in_progress_.valid() && runtime::Deadline().wait(in_progress_))
             latest_ = std::exchange(in_progress_, {}).get();
     }
 
@@ -142,8 +142,9 @@ private:
     const std::chrono::milliseconds refresh_;
     std::mutex mutex_; // guards what follows
     std::shared_ptr<const Reading> latest_;
-    Time started_;
-    std::shared_future<std::shared_ptr<const Reading>> in_progress_; // destroyed before admin_
+    runtime::Deadline waits_end_; // for the reading in progress
+    std::shared_future<std::shared_ptr<const Reading>> in_progress_;
+    std::jthread thread_; // declared last, because it uses admin_
 };
 
 } // namespace rowq::detail::metrics
@@ -225,7 +226,7 @@ public:
             {"rowq_backlog_up", "1 if the latest reading of the table succeeded."}, labels,
             reading && reading->stats);
         if (!reading || !reading->stats) return;
-        const std::chrono::duration<double> age = std::chrono::steady_clock::now() - reading->ended;
+        const std::chrono::duration<double> age = reading->age.elapsed();
         families.gauge(
             {"rowq_backlog_age_seconds", "Time since the rowq_queue_* values were read."}, labels,
             age.count());

@@ -1,37 +1,14 @@
 // A broker for tests that records handler calls, can advance its clock, and can wait until idle.
-#include "engine/broker/broker_core.hpp"
+#include "foundation/runtime/deadline.hpp"
+#include "operations/testing/simulation.hpp"
 
 #include <rowq/testing.hpp>
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <atomic>
 #include <mutex>
-#include <stdexcept>
-#include <thread>
 #include <utility>
 
 namespace rowq {
-
-// A running clock plus an offset. A frozen clock would fall behind the database's, which may supply
-// a job's due time.
-class TestBroker::OffsetClock final : public Clock {
-public:
-    explicit OffsetClock(std::shared_ptr<const Clock> clock) : clock_(std::move(clock)) {}
-    [[nodiscard]] Timestamp now() const override {
-        return clock_->now() + std::chrono::microseconds(suspended_ ? 0 : offset_.load());
-    }
-    // Turns the offset off during Broker::start(), which checks for skew between the host and
-    // database clocks.
-    void suspend_offset(bool suspended) { suspended_ = suspended; }
-    void advance(std::chrono::microseconds by) { offset_ += by.count(); }
-
-private:
-    std::shared_ptr<const Clock> clock_;
-    std::atomic<std::chrono::microseconds::rep> offset_{0};
-    std::atomic<bool> suspended_{false};
-};
 
 class TestBroker::Recorder final : public Observer {
 public:
@@ -85,66 +62,55 @@ private:
     std::vector<HandlerCall> calls_;
 };
 
-namespace {
+TestBroker::TestBroker(const TestDatabase& database, BrokerOptions options)
+    : TestBroker(
+          database, options, std::make_shared<Recorder>(detail::Access::config(options).observer)) {
+}
 
-std::shared_ptr<const Clock> clock_to_offset(const detail::BrokerConfig& config) {
-    if (config.uses_database_clock)
+TestBroker::TestBroker(
+    const TestDatabase& database, BrokerOptions options, std::shared_ptr<Recorder> recorder)
+    : Broker(database.url(), options.observer(recorder)),
+      recorder_(std::move(recorder)),
+      simulation_(database.simulation()),
+      member_(simulation_->add(detail::Access::core(*this))) {
+    if (detail::Access::config(options).uses_database_clock)
         throw Error(
             ErrorCode::invalid_config,
             "cannot create a TestBroker with clock(database_clock), because it needs a clock that "
             "it can advance; remove that option");
-    return config.clock ? config.clock : std::make_shared<const Clock>();
-}
-
-} // namespace
-
-TestBroker::TestBroker(const TestDatabase& database, BrokerOptions options)
-    : TestBroker(
-          database, options,
-          std::make_shared<OffsetClock>(clock_to_offset(detail::Access::config(options))),
-          std::make_shared<Recorder>(detail::Access::config(options).observer)) {}
-
-TestBroker::TestBroker(
-    const TestDatabase& database, BrokerOptions options, std::shared_ptr<OffsetClock> clock,
-    std::shared_ptr<Recorder> recorder)
-    : Broker(database.url(), options.clock(clock).observer(recorder)),
-      clock_(std::move(clock)),
-      recorder_(std::move(recorder)) {}
-
-void TestBroker::advance(std::chrono::microseconds by) {
-    clock_->advance(by);
-    detail::Access::core(*this).wake();
-}
-
-void TestBroker::start() {
-    clock_->suspend_offset(true);
-    try {
-        Broker::start();
-    } catch (...) {
-        clock_->suspend_offset(false);
-        throw;
-    }
-    clock_->suspend_offset(false);
-    detail::Access::core(*this).wake(); // the restored offset may have made more jobs due
 }
 
 void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {
-    if (!detail::Access::core(*this).has_started()) start();
-    const auto end = std::chrono::steady_clock::now() + limit;
-    while (!detail::Access::core(*this).is_quiet()) {
-        if (std::chrono::steady_clock::now() > end) {
-            std::string open;
-            for (const auto& call : calls()) {
-                if (!call.outcome && call.error.empty())
-                    open += fmt::format(
-                        "{} {} of {}", open.empty() ? ": job" : ", job", to_string(call.id),
-                        call.subscription);
-            }
-            throw std::runtime_error(
-                fmt::format("the broker is still busy after {} ms{}", limit.count(), open));
-        }
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    if (member_->state() == Health::State::starting) start();
+    simulation_->wait_until_quiet(limit);
+}
+
+void TestBroker::advance(std::chrono::microseconds by, std::chrono::milliseconds limit) {
+    simulation_->check_skip(by);
+    wait_until_quiet(limit);
+    const Timestamp end = now() + by;
+    for (auto stop = Timestamp::min(); stop < end;) {
+        // The least step keeps a clock that stands still from stopping just short of a due time.
+        const auto next =
+            std::max(next_due_time().value_or(end), now() + std::chrono::milliseconds(1));
+        stop = std::min(next, end);
+        jump(std::max(stop - now(), {}), limit);
+        wait_until_quiet(limit);
     }
+}
+
+void TestBroker::jump(std::chrono::microseconds by, std::chrono::milliseconds limit) {
+    simulation_->jump(by, limit);
+}
+
+Timestamp TestBroker::now() const { return member_->clock()->now(); }
+
+std::optional<Timestamp> TestBroker::next_due_time() const {
+    return detail::testing::by_clock_of(*member_, simulation_->next_due_time());
+}
+
+std::optional<Timestamp> TestBroker::held_until() const {
+    return detail::testing::by_clock_of(*member_, simulation_->held_until());
 }
 
 std::vector<HandlerCall> TestBroker::calls() const { return recorder_->calls(); }

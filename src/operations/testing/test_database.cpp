@@ -1,4 +1,5 @@
 // A temporary, isolated database for one test.
+#include "operations/testing/simulation.hpp"
 #include "storage/db/database.hpp"
 #include "storage/db/url.hpp"
 #include "storage/sql/dialect.hpp"
@@ -6,11 +7,10 @@
 #include <rowq/testing.hpp>
 
 #include <fmt/format.h>
-#include <stdlib.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <filesystem>
-#include <random>
 #include <span>
 #include <system_error>
 
@@ -42,6 +42,7 @@ struct TestDatabase::State {
         }
     }
 
+    std::shared_ptr<detail::testing::Simulation> simulation;
     std::string directory;
     std::string drop_schema; // the statement to run on `server`
     std::unique_ptr<db::Database> server;
@@ -52,15 +53,15 @@ struct TestDatabase::State {
 TestDatabase::TestDatabase() : TestDatabase("sqlite:") {}
 
 TestDatabase::TestDatabase(std::string_view url) : state_(std::make_unique<State>()) {
+    const auto name = fmt::format("rowq_test_{:016x}", detail::runtime::random_number());
+    state_->simulation = std::make_shared<detail::testing::Simulation>(name);
     if (db::scheme_of(url) == db::Scheme::sqlite) {
-        auto name = (std::filesystem::temp_directory_path() / "rowq_test_XXXXXX").string();
-        if (mkdtemp(name.data()) == nullptr)
-            throw std::system_error(errno, std::generic_category(), "cannot create " + name);
-        state_->directory = name;
-        state_->url = "sqlite:" + name + "/test.db";
+        const auto directory = (std::filesystem::temp_directory_path() / name).string();
+        if (mkdir(directory.c_str(), S_IRWXU) != 0)
+            throw std::system_error(errno, std::generic_category(), "cannot create " + directory);
+        state_->directory = directory;
+        state_->url = "sqlite:" + directory + "/test.db";
     } else {
-        std::random_device random;
-        const auto name = fmt::format("rowq_test_{:08x}{:08x}", random(), random());
         state_->server = db::open_database(url, {});
         const auto& dialect = detail::sql::dialect_for(state_->server->kind());
         detail::testing::run_on(*state_->server, dialect.create_schema(name), {});
@@ -77,6 +78,10 @@ TestDatabase::TestDatabase(TestDatabase&&) noexcept = default;
 TestDatabase& TestDatabase::operator=(TestDatabase&&) noexcept = default;
 
 const std::string& TestDatabase::url() const noexcept { return state_->url; }
+
+const std::shared_ptr<detail::testing::Simulation>& TestDatabase::simulation() const noexcept {
+    return state_->simulation;
+}
 
 detail::StatementResult TestDatabase::run_with(std::string sql, std::vector<Value> parameters) {
     return detail::testing::run_on(*state_->database, std::move(sql), std::move(parameters));

@@ -18,7 +18,7 @@ constexpr std::size_t tolerated_stalled_sessions = 1;
 AbandonedSessions::AbandonedSessions(Callbacks callbacks)
     : callbacks_(std::move(callbacks)),
       checking_(
-          {}, [this](runtime::Time now) { return check(now); },
+          runtime::Runtime(), [this](runtime::Time now) { return check(now); },
           {session_check_interval, std::chrono::seconds(5)}) {}
 
 void AbandonedSessions::add(const std::string& name) noexcept try {
@@ -48,7 +48,7 @@ runtime::Time AbandonedSessions::check(runtime::Time now) {
     lock.unlock();
 
     std::erase_if(running_since_, [&](const auto& one) { return !running.contains(one.first); });
-    const runtime::Time answered = runtime::Time::clock::now();
+    const runtime::Time answered = checking_.timeline().now();
     for (const auto& name : running) running_since_.emplace(name, answered);
     const auto stalled = static_cast<std::size_t>(std::ranges::count_if(
         running_since_, [&](const auto& one) { return now >= one.second + cancellation_time; }));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "foundation/base/backoff.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/database.hpp"
 
 #include <rowq/error.hpp>
@@ -25,7 +26,7 @@ auto retry_on_conflict(Database* database, Work work) {
             if (error.cause() != ErrorCause::conflict || attempt == max_attempts) throw;
         }
         if (database != nullptr) database->count_conflict();
-        std::this_thread::sleep_for(backoff.delay(attempt, random_jitter()));
+        std::this_thread::sleep_for(backoff.delay(attempt, runtime::Timeline::real().jitter()));
     }
 }
 
@@ -54,7 +55,7 @@ auto retry_on_moved_row(const Work& work) {
         } catch (const Error& error) {
             if (!is_moved_row(error) || attempt == max_attempts) throw;
         }
-        std::this_thread::sleep_for(backoff.delay(attempt, random_jitter()));
+        std::this_thread::sleep_for(backoff.delay(attempt, runtime::Timeline::real().jitter()));
     }
 }
 

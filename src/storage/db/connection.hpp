@@ -43,7 +43,7 @@ struct RunOptions {
     bool retries_timeouts = true; // once, on a new connection, like any other loss of a connection
     bool stays_local = false;     // on Citus: it needs no other node, so no settings are sent along
     // The work is done again if a crash or failover undoes it, so on PostgreSQL its commit waits neither for the
-    // disk nor for a standby.
+    // disk nor for a standby. On SQLite it does not wait for the disk.
     bool may_be_lost = false;
     // If the run leaves a transaction open: until that ends, the server closes the session after waiting this
     // long for a statement, which frees its locks. 0: unchanged, but see Database::transact(). Not on SQLite.

@@ -1,6 +1,7 @@
 // The driver-independent database interface: reads, transactions, connections and file locks.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/connect_hooks.hpp"
 #include "storage/db/connection.hpp"
 #include "storage/db/database_kind.hpp"
@@ -125,6 +126,8 @@ public:
     // May block briefly. Returns false if another writer keeps its transaction open; call again
     // later.
     [[nodiscard]] virtual bool poll() noexcept { return false; }
+    // Whether poll() must be called again even if the descriptor does not become readable.
+    [[nodiscard]] virtual bool needs_poll() const noexcept { return false; }
 };
 
 struct Options {
@@ -253,11 +256,18 @@ public:
         return limit + std::chrono::milliseconds(250);
     }
 
+    // The time for all work on this database. The drivers' own timeouts are in real time.
+    [[nodiscard]] const runtime::Timeline& timeline() const noexcept { return timeline_; }
+    void set_timeline(runtime::Timeline timeline) noexcept {
+        timeline_ = std::move(timeline);
+    } // before any use
+
     // Counts the deadlocks and serialization failures that were retried.
     void count_conflict() noexcept { ++conflicts_; }
     [[nodiscard]] std::uint64_t conflicts() const noexcept { return conflicts_; }
 
 private:
+    runtime::Timeline timeline_ = runtime::Timeline::real();
     std::atomic<std::uint64_t> conflicts_{0};
 };
 

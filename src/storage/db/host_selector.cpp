@@ -1,5 +1,6 @@
 #include "storage/db/host_selector.hpp"
 
+#include "foundation/platform/threads.hpp"
 #include "storage/db/deadline.hpp"
 
 #include <fcntl.h>
@@ -70,7 +71,8 @@ HostSelector::~HostSelector() {
 HostRoute HostSelector::select(std::chrono::milliseconds timeout) {
     std::unique_lock lock(mutex_);
     while (threads_.size() < failures_.size())
-        threads_.emplace_back([this, host = threads_.size()] { watch(host); });
+        threads_.push_back(platform::start_thread(
+            "rowq-host-check", [this, host = threads_.size()] { watch(host); }));
     const Time since = Time::clock::now();
     choice_.request(since);
     changed_.notify_all();

@@ -36,7 +36,7 @@ void keep_openssl_during_exit() noexcept {
 
 } // namespace
 
-std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
+static std::unique_ptr<Database> open_with_driver(std::string_view url, const Options& options) {
     keep_openssl_during_exit();
     if (options.dialect && scheme_of(url) != Scheme::postgres)
         throw Error(
@@ -74,6 +74,12 @@ std::unique_ptr<Database> open_database(std::string_view url, const Options& opt
             "{}; use postgresql://user@host/database, mysql://user@host/database or "
             "sqlite:file",
             url.empty() ? "the connection URL is empty" : "unrecognized connection URL"));
+}
+
+std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
+    auto database = open_with_driver(url, options);
+    database->set_timeline(runtime::Timeline::of(url));
+    return database;
 }
 
 } // namespace rowq::detail::db

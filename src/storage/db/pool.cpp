@@ -1,6 +1,7 @@
 #include "storage/db/pool.hpp"
 
 #include "foundation/runtime/background.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/deadline.hpp"
 
 #include <rowq/error.hpp>
@@ -165,7 +166,7 @@ void Pool::back_off(const Error& error) {
         backoff.max = read_only_reconnect_interval;
         failures_ = std::min(failures_, 2); // a later outage starts with a short delay
     }
-    next_attempt_ = now + backoff.delay(attempt, random_jitter());
+    next_attempt_ = now + backoff.delay(attempt, runtime::Timeline::real().jitter());
 }
 
 void Pool::adopt(Connection& connection, Time opened_at) {

@@ -233,7 +233,6 @@ std::optional<Id> decode_id(const sql::Statement& statement, const Value& value)
 // Fills the row in place, because moving one costs about 300 instructions.
 static void read_into(
     ClaimedRow& claimed, const sql::Statement& statement, db::Result& result, std::size_t row) {
-    claimed.content.claimed_at = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
         read_output(claimed, statement.outputs[i], result.at(row, i), statement);
     if (!statement.json_columns) return;

@@ -66,7 +66,7 @@ void ServerClock::start() const {
     const std::lock_guard lock(start_mutex_);
     if (started_) return;
     measure();
-    service_.start(runtime::Time::clock::now() + interval);
+    service_.start(service_.timeline().now() + interval);
     started_ = true;
 }
 
@@ -93,7 +93,7 @@ void ServerClock::measure() const {
 std::shared_ptr<const Clock> server_clock(
     const std::shared_ptr<db::Database>& database, const runtime::Runtime& runtime) {
     auto statement = sql::dialect_for(database->kind()).server_clock();
-    if (!statement) return std::make_shared<const Clock>();
+    if (!statement) return database->timeline().apply_to(std::make_shared<const Clock>());
     return std::make_shared<const ServerClock>(runtime, database, std::move(*statement));
 }
 

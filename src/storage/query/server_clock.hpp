@@ -17,6 +17,7 @@ namespace rowq::detail::query {
 // drift in that interval, the clock is never ahead of the server and lags by at most the latency of
 // one response. It is thread safe and may outlive `database`.
 [[nodiscard]] std::shared_ptr<const Clock> server_clock(
-    const std::shared_ptr<db::Database>& database, const runtime::Runtime& runtime = {});
+    const std::shared_ptr<db::Database>& database,
+    const runtime::Runtime& runtime = runtime::Runtime());
 
 } // namespace rowq::detail::query

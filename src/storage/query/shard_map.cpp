@@ -42,7 +42,7 @@ std::vector<ShardMap::Node> ShardMap::read_nodes() const {
 
 std::vector<ShardMap::Node> ShardMap::nodes() {
     std::unique_lock lock(mutex_);
-    if (Time::clock::now() < read_again_at_) return nodes_;
+    if (database_.timeline().now() < read_again_at_) return nodes_;
     lock.unlock();
     auto found = read_nodes();
     lock.lock();
@@ -51,7 +51,7 @@ std::vector<ShardMap::Node> ShardMap::nodes() {
         if (known == nodes_.end() || node.is_local) continue;
         node = {node.name, false, node.shards, known->failure, known->check_at};
     }
-    read_again_at_ = Time::clock::now() + 5s;
+    read_again_at_ = database_.timeline().now() + 5s;
     return nodes_ = std::move(found);
 }
 
@@ -82,7 +82,7 @@ void ShardMap::record_failure(Shard shard, const Error& error) {
     node.failure = Error(
         error.code(), fmt::format("the data node {} does not answer: {}", node.name, error.text()),
         std::move(details));
-    node.check_at = Time::clock::now() + backoff_;
+    node.check_at = database_.timeline().now() + backoff_;
 }
 
 bool ShardMap::is_down(Shard shard) {
@@ -99,7 +99,7 @@ bool ShardMap::all_answer() {
 bool ShardMap::takes_probe(const Node& node) {
     const std::lock_guard lock(mutex_);
     Time& due = node_of(node.shards.front()).check_at;
-    const Time now = Time::clock::now();
+    const Time now = database_.timeline().now();
     if (now < due) return false;
     due = now + timeout_;
     return true;
@@ -120,7 +120,7 @@ std::optional<Error> ShardMap::probe(const Node& node) {
     }
     const std::lock_guard lock(mutex_);
     Node& known = node_of(shard);
-    known = {known.name, known.is_local, known.shards, {}, Time::clock::now() + 1s};
+    known = {known.name, known.is_local, known.shards, {}, database_.timeline().now() + 1s};
     return std::nullopt;
 }
 
@@ -135,8 +135,9 @@ ShardMap::Node ShardMap::node_for_new_jobs() {
     if (const auto local = std::ranges::find_if(all, &Node::is_local); local != all.end())
         return *local;
     for (;;) {
-        const auto node = all.begin() + static_cast<std::ptrdiff_t>(
-                                            random_jitter() * static_cast<double>(all.size()));
+        const auto node =
+            all.begin() + static_cast<std::ptrdiff_t>(
+                              runtime::Timeline::real().jitter() * static_cast<double>(all.size()));
         const bool answers = takes_probe(*node) ? !probe(*node) : !node->failure;
         if (answers || all.size() == 1) return *node;
         all.erase(node);

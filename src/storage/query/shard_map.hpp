@@ -4,6 +4,7 @@
 // and need not ask which kind of table they have.
 #pragma once
 
+#include "foundation/runtime/timeline.hpp"
 #include "model/table/shards.hpp"
 #include "storage/db/database.hpp"
 #include "storage/query/bind.hpp"
@@ -20,7 +21,7 @@ namespace rowq::detail::query {
 // all shards are on one local node. Thread safe.
 class ShardMap {
 public:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
 
     struct Node {
         std::string name;      // "host:port"; empty without Citus

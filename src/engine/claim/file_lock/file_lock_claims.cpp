@@ -176,7 +176,7 @@ void FileLockClaims::claim_from(
         auto page = candidates.next(size);
         if (page.rows() == 0) return;
         for (std::size_t row = 0; row < page.rows();) {
-            const auto reached = SharedClaimCursor::Time::clock::now();
+            const auto reached = queue_.timeline.now();
             LockedCandidates held;
             auto last = lock_page(page, row, {n, skipped, unclaimable}, claimed, held);
             claim_locked(scan.filter(), held);

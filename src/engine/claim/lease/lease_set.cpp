@@ -218,7 +218,7 @@ runtime::Time LeaseSet::run_if_due(Task& task, void (LeaseSet::*work)()) {
 // Waits an eighth of a lease at most, so that a jump of the queue's clock is noticed.
 runtime::Time LeaseSet::wake_time(Timestamp due) const {
     const auto now = queue_.clock.now();
-    return runtime::Time::clock::now() +
+    return queue_.timeline.now() +
            std::min<std::chrono::microseconds>(std::max(due, now) - now, queue_.lease / 8);
 }
 

@@ -141,7 +141,7 @@ private:
     // is blamed on an outage: a handler can cause the others, so they use an attempt.
     Timestamp unanswered_since_ = Timestamp::max();
 
-    ThreadPool callback_threads_;
+    ThreadPool callback_threads_{"rowq-callback"};
     runtime::Service guarding_;
     Task expiring_;
     Task renewing_;

@@ -4,6 +4,7 @@
 #include "engine/claim/custom_statements.hpp"
 #include "engine/claim/fifo/sequences.hpp"
 #include "foundation/base/backoff.hpp"
+#include "foundation/platform/threads.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/query/bind.hpp"
 
@@ -169,7 +170,7 @@ void Settler::SettleQueue::add(std::span<Submission> outcomes, bool flush_now) {
 
     Lane& lane = settler_.fast_;
     const bool waits = may_wait && !abandoned_ && lane.waiting.size() < worthwhile_batch_size;
-    const Time due = waits ? Time::clock::now() + max_outcome_wait : Time::min();
+    const Time due = waits ? queue_.timeline.now() + max_outcome_wait : Time::min();
     const bool known = lane.next <= due;
     lane.next = std::min(lane.next, due);
     if (flush_now && !lane.busy) {
@@ -192,7 +193,8 @@ void Settler::SettleQueue::abandon() noexcept {
 Settler::Settler(db::Database& database) : database_(database) { start(fast_); }
 
 void Settler::start(Lane& lane) {
-    if (!lane.thread.joinable()) lane.thread = std::jthread([this, &lane] { run(lane); });
+    if (!lane.thread.joinable())
+        lane.thread = platform::start_thread("rowq-settler", [this, &lane] { run(lane); });
 }
 
 Settler::~Settler() {
@@ -233,9 +235,9 @@ void Settler::run(Lane& lane) {
             lane.arrived.wait(lock);
             continue;
         }
-        if (lane.next > std::chrono::steady_clock::now()) {
-            lane.arrived.wait_until(lock, lane.next);
-            if (lane.busy || lane.next > std::chrono::steady_clock::now()) continue;
+        if (lane.next > database_.timeline().now()) {
+            database_.timeline().deadline(lane.next).wait(lane.arrived, lock);
+            if (lane.busy || lane.next > database_.timeline().now()) continue;
         }
         settle_waiting(lane, lock);
     }
@@ -263,7 +265,7 @@ void Settler::settle_waiting(Lane& lane, Lock& lock) {
 // Removes the due outcomes from the lane and keeps the rest in order. Stops scanning after
 // `max_batch_size`, because thousands may be waiting.
 Settler::Items Settler::take_due(Lane& lane, Lock&) {
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = database_.timeline().now();
     Items due;
     due.reserve(std::min(lane.waiting.size(), max_batch_size));
     lane.next = Time::max();
@@ -502,7 +504,7 @@ void Settler::settle_alone(Item& item, Round& round) {
             item.out_of_turn = std::make_exception_ptr(out_of_turn_error());
         }
     }
-    item.tried_at = std::chrono::steady_clock::now();
+    item.tried_at = database_.timeline().now();
     try {
         prepare_leases({&item, 1});
         if (commit_alone(item, round.lane.batch)) return report_result(item, nullptr);
@@ -588,7 +590,7 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
                                         : std::min(max_blocked_delay, blocked_delay * item.tries),
             round);
     }
-    item.retry_at = std::chrono::steady_clock::now() + Backoff{200ms, 2s}.delay(item.tries);
+    item.retry_at = database_.timeline().now() + Backoff{200ms, 2s}.delay(item.tries);
     round.retries.push_back(std::move(item));
 }
 
@@ -672,7 +674,7 @@ void Settler::postpone(std::span<Item> items, Round& round) {
 
 void Settler::retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round) {
     if (item.source->leases_ != nullptr) item.source->leases_->resume(item.lease);
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = item.source->queue_.timeline.now();
     if (!item.warn_at) item.warn_at = now + std::chrono::seconds(1);
     if (now >= *item.warn_at &&
         (item.locked || !item.alone || item.source->queue_.gate->locked())) {

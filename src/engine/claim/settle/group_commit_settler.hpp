@@ -5,6 +5,7 @@
 #include "engine/claim/lease/lease_set.hpp"
 #include "engine/claim/lease/lease_table.hpp"
 #include "engine/claim/settle/settlement.hpp"
+#include "foundation/runtime/timeline.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -123,7 +124,7 @@ public:
     Settler& operator=(const Settler&) = delete;
 
 private:
-    using Time = std::chrono::steady_clock::time_point;
+    using Time = runtime::Time;
     using Lock = std::unique_lock<std::mutex>;
 
     struct Item : FinishedJob {
@@ -162,7 +163,7 @@ private:
     [[nodiscard]] bool start_slow_lane() noexcept;
     void schedule(Item item);
     void settle_waiting(Lane& lane, Lock& lock);
-    [[nodiscard]] static Items take_due(Lane& lane, Lock& lock);
+    [[nodiscard]] Items take_due(Lane& lane, Lock& lock);
     void finish(SettleQueue& source) noexcept;
 
     // The lock timeout of a settlement, and the base delay before a blocked one is retried.

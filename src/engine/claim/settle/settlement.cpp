@@ -51,9 +51,7 @@ SettlementCalls settlement_calls(
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.incarnation = content.incarnation;
-    if (queue.table.has(Role::started_at))
-        inputs.claimed_at = inputs.now - std::chrono::ceil<Timestamp::duration>(
-                                             std::chrono::steady_clock::now() - content.claimed_at);
+    inputs.claimed_at = std::min(inputs.now, content.claimed_at);
     inputs.shard = content.shard;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();

@@ -18,7 +18,6 @@
 #include <filesystem>
 #include <stdexcept>
 #include <system_error>
-#include <thread>
 
 namespace rowq::detail::admin {
 
@@ -333,9 +332,9 @@ std::optional<std::string> idle_sqlite_writer(
         return std::filesystem::last_write_time(path + "-wal", missing);
     };
     const auto written = last_write();
-    const auto end = std::chrono::steady_clock::now() + period;
-    while (std::chrono::steady_clock::now() < end) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    const auto end = runtime::Deadline::after(period);
+    while (!end.has_passed()) {
+        runtime::pause(std::chrono::milliseconds(10));
         if (write_lock_holder(path) != holder || last_write() != written) return std::nullopt;
     }
     return holder;

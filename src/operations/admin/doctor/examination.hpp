@@ -3,6 +3,7 @@
 
 #include "engine/claim/open_queue.hpp"
 #include "engine/preflight/startup_checks.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/source.hpp"
 #include "storage/db/database.hpp"
@@ -63,7 +64,9 @@ public:
     static constexpr std::chrono::seconds response_timeout{5};
 
     explicit ReadOnlyDatabase(std::shared_ptr<db::Database> database) noexcept
-        : database_(std::move(database)) {}
+        : database_(std::move(database)) {
+        set_timeline(database_->timeline());
+    }
 
     [[nodiscard]] db::Kind kind() const noexcept override { return database_->kind(); }
     [[nodiscard]] std::string name() const override { return database_->name(); }
@@ -79,7 +82,7 @@ public:
 
     // These are left to the database's owner.
     void reserve(std::size_t) override {}
-    void set_shutdown_deadline(std::chrono::steady_clock::time_point) noexcept override {}
+    void set_shutdown_deadline(runtime::RealTime) noexcept override {}
     void close() noexcept override {}
 
 private:

@@ -2,6 +2,7 @@
 // miss the rare kinds and the jobs that crash once per lease. So the newest records of each bad outcome
 // name further subjects, and each subject's own records are then read through an index.
 #include "engine/control/registration.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/run_rules.hpp"
@@ -41,7 +42,7 @@ private:
     static constexpr std::chrono::seconds max_time{10};
 
     [[nodiscard]] Runs read(RunFilter filter, std::size_t limit = runs_per_subject) {
-        if (std::chrono::steady_clock::now() < deadline_)
+        if (!deadline_.has_passed())
             return sample_history(tables_.target(), std::move(filter), limit).runs;
         exam_.skip("reading the history took too long, so only some kinds and jobs were examined");
         return {};
@@ -110,8 +111,7 @@ private:
     const JobTables tables_{exam_.target()};
     const RunRules rules_{tables_.target().now, exam_.options()};
     const Timestamp since_ = rules_.now - std::chrono::days(1);
-    const std::chrono::steady_clock::time_point deadline_ =
-        std::chrono::steady_clock::now() + max_time;
+    const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
     std::set<std::string> bad_hosts_;                     // their runs say nothing about a kind
     std::set<std::pair<std::string, std::string>> kinds_; // with their queues
 };

@@ -1,5 +1,6 @@
 // Starts from symptoms: finds the jobs that do not get done, and asks explain() for the cause. So a
 // cause that no other check knows still yields a finding.
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
@@ -17,7 +18,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <thread>
 
 namespace rowq::detail::admin {
 
@@ -61,7 +61,7 @@ private:
         };
         std::map<std::string, int> jumps;
         for (start_after({}); !walker->finished();) {
-            if (std::chrono::steady_clock::now() > deadline_ ||
+            if (deadline_.has_passed() ||
                 (scan.index == nullptr && walker->rows_read() > small_table_rows)) {
                 complete = false;
                 return;
@@ -106,8 +106,7 @@ private:
 
     const JobTables& tables_;
     const sql::JobView& view_ = tables_.views().front();
-    const std::chrono::steady_clock::time_point deadline_ =
-        std::chrono::steady_clock::now() + max_time;
+    const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
 };
 
 // What the workers of one queue report together, or those that handle one kind.
@@ -175,7 +174,7 @@ public:
         // Heartbeats lag, and other programs' workers send none. So whatever seems stalled is looked
         // at again when the next heartbeats are in, to see whether it has moved.
         if (!suspects.empty() || !unexplained_.empty() || lease) {
-            std::this_thread::sleep_for(control::sync_interval * 1.5);
+            runtime::pause(std::chrono::milliseconds(control::sync_interval) * 3 / 2);
             refresh();
         }
         for (const auto& [job, first] : suspects) {
@@ -315,9 +314,9 @@ private:
             std::stable_partition(jobs.begin(), jobs.end(), is_idle) - jobs.begin());
         std::size_t next = 0;
         std::vector<std::pair<OldestJob, Reason>> suspects;
-        const auto deadline = std::chrono::steady_clock::now() + max_explain_time;
+        const auto deadline = runtime::Deadline::after(max_explain_time);
         for (; next < jobs.size() && std::ssize(suspects) < sql::threshold::findings; ++next) {
-            if (std::chrono::steady_clock::now() > deadline) {
+            if (deadline.has_passed()) {
                 exam_.add(
                     {"progress_unknown", Severity::warning,
                      "more queues have old jobs than can be explained quickly, so one may be stalled unnoticed",

@@ -82,7 +82,8 @@ void check_transport(Examination& exam) {
 
 // Only a warning, because workers may run on other hosts or use the database's clock.
 void check_clock(Examination& exam) {
-    for (const auto& skew : exam.subscription().checks().check_clock(Clock()))
+    const auto clock = exam.database().timeline().apply_to(std::make_shared<const Clock>());
+    for (const auto& skew : exam.subscription().checks().check_clock(*clock))
         exam.add({"clock_skew", Severity::warning, skew.message, {}, skew.hint});
 }
 

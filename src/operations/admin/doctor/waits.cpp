@@ -1,4 +1,5 @@
 // Finds the waits that can never end, or that no worker ends.
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
@@ -11,7 +12,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace rowq::detail::admin {
 
@@ -62,7 +62,7 @@ private:
     }
 
     bool has_time() {
-        if (std::chrono::steady_clock::now() < deadline_) return true;
+        if (!deadline_.has_passed()) return true;
         note_incomplete();
         return false;
     }
@@ -287,8 +287,7 @@ private:
     const JobTables tables_{exam_.source().open()};
     WorkflowReader reader_{tables_};
     const Timestamp now_ = tables_.target().now;
-    const std::chrono::steady_clock::time_point deadline_ =
-        std::chrono::steady_clock::now() + max_time;
+    const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
     std::set<std::string> reached_, awaited_, queues_with_waits_;
     workflow::Names unvisited_, queued_, open_groups_;
     std::map<std::string, std::map<std::string, const char*>>
@@ -305,7 +304,7 @@ void check_waits(Examination& exam) {
     auto findings = WaitSurvey(exam).run();
     if (std::ranges::any_of(
             findings, [](const auto& one) { return one.second.severity != Severity::info; })) {
-        std::this_thread::sleep_for(control::sync_interval * 1.5);
+        runtime::pause(std::chrono::milliseconds(control::sync_interval) * 3 / 2);
         const auto again = WaitSurvey(exam).run();
         std::erase_if(findings, [&](const auto& one) { return !again.contains(one.first); });
     }

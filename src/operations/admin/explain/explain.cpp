@@ -2,6 +2,7 @@
 
 #include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "operations/admin/explain/facts.hpp"
 #include "operations/admin/explain/reasons.hpp"
 #include "operations/admin/history.hpp"
@@ -23,7 +24,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -76,7 +76,7 @@ template <class Inspect>
 std::optional<HeldLock> lasting_lock(const Inspect& inspect, int samples = 1) {
     std::optional<HeldLock> lock = inspect();
     for (int i = 0; lock && i < samples; ++i) {
-        std::this_thread::sleep_for(min_lock_duration / samples);
+        runtime::pause(min_lock_duration / samples);
         lock = inspect();
     }
     return lock;
@@ -713,13 +713,12 @@ std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
 }
 
 RunPage sample_history(const Target& target, RunFilter filter, std::size_t limit) try {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    const auto deadline = runtime::Deadline::after(std::chrono::seconds(1));
     return read_history(
-        target,
-        {.filter = std::move(filter),
-         .limit = limit,
-         .with_contents = false,
-         .progress = [&](Timestamp) { return std::chrono::steady_clock::now() < deadline; }});
+        target, {.filter = std::move(filter),
+                 .limit = limit,
+                 .with_contents = false,
+                 .progress = [&](Timestamp) { return !deadline.has_passed(); }});
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
     return {};

@@ -35,7 +35,7 @@ SocketWatchdog::Timeout::Timeout(SocketWatchdog& watchdog, int socket, Time at)
     const Time due = std::min(at, watchdog_.end_);
     if (due >= watchdog_.next_) return;
     watchdog_.next_ = due;
-    watchdog_.service_.wake(due);
+    watchdog_.service_.wake(watchdog_.service_.timeline().from_real(due));
 }
 
 SocketWatchdog::Timeout::~Timeout() {

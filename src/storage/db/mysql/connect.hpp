@@ -53,7 +53,10 @@ private:
     Time end_ = Time::max();
     // When the service next runs. Only an earlier timeout has to wake it, which is rare.
     Time next_ = Time::max();
-    runtime::Service service_{{}, [this](Time now) { return shut_down_expired(now); }};
+    runtime::Service service_{runtime::Runtime(), [this](runtime::Time) {
+                                  return service_.timeline().from_real(
+                                      shut_down_expired(Time::clock::now()));
+                              }};
 };
 
 // Throws `connect`. The URL's connect_timeout overrides `timeout`, which is rounded up to seconds.

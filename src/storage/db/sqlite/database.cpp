@@ -50,13 +50,18 @@ public:
         try {
             static const auto& data_version = never_destroyed<Query>("PRAGMA data_version");
             const std::array calls{Call{&data_version, {}}};
-            const auto results = database_.write(calls, {.response = commit_poll_wait});
+            const auto results =
+                database_.write(calls, {.response = commit_poll_wait, .may_be_lost = true});
             const std::int64_t version = as_integer(results.front().at(0, 0)).value();
             maybe_changed_ = false;
             return std::exchange(version_, version) != version;
         } catch (...) {
             return false; // usually the write lock was unavailable; the next call checks again
         }
+    }
+
+    [[nodiscard]] bool needs_poll() const noexcept override {
+        return maybe_changed_ || descriptor() < 0;
     }
 
 private:
@@ -113,6 +118,7 @@ Results SqliteDatabase::transact(const Work& work, RunOptions requested) {
     check_writable();
     SqliteLimits shortened = limits();
     shortened.lock = std::min(shortened.lock, requested.response);
+    shortened.may_be_lost |= requested.may_be_lost;
     return writer().write(
         this,
         [&work](SqliteConnection& session) {
@@ -146,6 +152,8 @@ SqliteLimits SqliteDatabase::limits() const {
     using std::chrono::milliseconds;
     const auto left = shutdown_deadline_.load() - std::chrono::steady_clock::now();
     SqliteLimits shortened = limits_;
+    // A test's database need not survive a power cut.
+    shortened.may_be_lost = timeline().is_simulated();
     if (left < shortened.lock)
         shortened.lock = std::max(milliseconds(0), std::chrono::floor<milliseconds>(left));
     return shortened;

@@ -3,6 +3,7 @@
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/fork.hpp"
 #include "storage/db/sqlite/description_locks.hpp"
 #include "storage/db/sqlite/error.hpp"
@@ -43,7 +44,7 @@ bool SqliteTimeouts::pause(int tries) const noexcept {
     const clock::time_point now = clock::now();
     if (now >= lock_deadline_) return false;
     constexpr Backoff backoff{std::chrono::microseconds(64), max_pause};
-    const clock::duration delay = backoff.delay(tries + 1, random_jitter());
+    const clock::duration delay = backoff.delay(tries + 1, runtime::Timeline::real().jitter());
     std::this_thread::sleep_for(std::min(delay, lock_deadline_ - now));
     return true;
 }
@@ -130,6 +131,12 @@ void prepare_sqlite_for_fork(const std::string& path) {
 // default 2 MiB cache would read and write repeatedly.
 constexpr const char* writer_cache = "PRAGMA cache_size = -32768";
 
+// Copies it only once, because each registration writes to it.
+const sqlite3_vfs& default_vfs() {
+    static const sqlite3_vfs copy = *sqlite3_vfs_find(nullptr);
+    return copy;
+}
+
 int open_flags(SqliteMode mode, bool writer) noexcept {
     if (mode == SqliteMode::read_only) return SQLITE_OPEN_READONLY;
     const bool creates = writer && mode == SqliteMode::create;
@@ -172,6 +179,20 @@ void sql_uuid_bytes(sqlite3_context* context, int, sqlite3_value** values) try {
 
 } // namespace
 
+SimulatedTimeVfs::SimulatedTimeVfs(runtime::Timeline timeline)
+    : sqlite3_vfs(default_vfs()),
+      timeline_(std::move(timeline)),
+      name_(fmt::format("rowq-{}", fmt::ptr(this))) {
+    zName = name_.c_str();
+    xCurrentTimeInt64 = [](sqlite3_vfs* self, sqlite3_int64* julian_ms) {
+        constexpr sqlite3_int64 unix_epoch = 210'866'760'000'000; // Julian day 2,440,587.5
+        const auto now = static_cast<SimulatedTimeVfs*>(self)->timeline_.wall_time();
+        *julian_ms = unix_epoch + now.time_since_epoch() / std::chrono::milliseconds(1);
+        return SQLITE_OK;
+    };
+    sqlite3_vfs_register(this, 0);
+}
+
 SqliteHandle::SqliteHandle(const SqliteUrl& url, Use use, SqliteLimits limits)
     : name_(url.display_name()), use_(use), in_memory_(url.in_memory()), limits_(limits) {
     open(url);
@@ -192,7 +213,9 @@ void SqliteHandle::open(const SqliteUrl& url) {
     const char* const path = in_memory_ ? ":memory:" : url.path.c_str();
     const int flags = open_flags(url.mode, is_writer()) | SQLITE_OPEN_NOMUTEX;
     sqlite3* raw = nullptr;
-    const int code = sqlite3_open_v2(path, &raw, flags, nullptr);
+    if (auto timeline = runtime::Timeline::of(url.path); timeline.is_simulated())
+        vfs_.emplace(std::move(timeline));
+    const int code = sqlite3_open_v2(path, &raw, flags, vfs_ ? vfs_->name() : nullptr);
     db_.reset(raw);
     check_opened(code);
     prepare_sqlite_for_fork(file());
@@ -273,10 +296,29 @@ int SqliteHandle::pragma(const char* text, std::string* value) {
     return sqlite3_exec(db_.get(), text, keep, value, nullptr);
 }
 
-void SqliteHandle::set_synchronous(int level) {
+void SqliteHandle::send_synchronous(int level) {
     const int code = pragma(fmt::format("PRAGMA synchronous = {}", level).c_str());
     if (code != SQLITE_OK) fail(code);
+}
+
+void SqliteHandle::set_synchronous(int level) {
+    send_synchronous(level);
     synchronous_ = level;
+    level_before_skipping_.reset();
+}
+
+// Asks for the level, because an on-connect hook may have changed it.
+void SqliteHandle::skip_syncs(bool on) {
+    constexpr int normal = 1; // with a write-ahead log, only checkpoints sync
+    if (on == level_before_skipping_.has_value() || !db_) return;
+    if (!on) {
+        send_synchronous(*level_before_skipping_);
+        return level_before_skipping_.reset();
+    }
+    std::string level;
+    if (const int code = pragma("PRAGMA synchronous", &level); code != SQLITE_OK) fail(code);
+    level_before_skipping_ = std::stoi(level);
+    send_synchronous(std::min(*level_before_skipping_, normal));
 }
 
 void SqliteHandle::enforce_foreign_keys(bool on) {

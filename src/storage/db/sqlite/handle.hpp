@@ -2,6 +2,7 @@
 #pragma once
 
 #include "foundation/base/unique_handle.hpp"
+#include "foundation/runtime/timeline.hpp"
 #include "storage/db/sqlite/url.hpp"
 
 #include <rowq/error.hpp>
@@ -49,6 +50,23 @@ struct SqliteLimits {
     std::chrono::milliseconds lock{30'000};
     std::chrono::milliseconds statement{30'000};
     bool foreign_keys = true; // per request, because brokers with different URLs share one writer
+    bool may_be_lost = false; // see RunOptions
+};
+
+// A copy of SQLite's interface to the operating system, in which 'now' and CURRENT_TIMESTAMP follow a
+// simulated timeline.
+class SimulatedTimeVfs : private sqlite3_vfs {
+public:
+    explicit SimulatedTimeVfs(runtime::Timeline timeline);
+    ~SimulatedTimeVfs() { sqlite3_vfs_unregister(this); }
+    SimulatedTimeVfs(const SimulatedTimeVfs&) = delete;
+    SimulatedTimeVfs& operator=(const SimulatedTimeVfs&) = delete;
+
+    [[nodiscard]] const char* name() const noexcept { return zName; }
+
+private:
+    const runtime::Timeline timeline_;
+    const std::string name_;
 };
 
 // Owns the `sqlite3` object on which a SqliteConnection runs its statements. Not thread safe.
@@ -87,6 +105,10 @@ public:
     [[nodiscard]] int synchronous() const noexcept { return synchronous_; }
     [[nodiscard]] int default_synchronous() const noexcept { return default_synchronous_; }
 
+    // While on, commits do not wait for the disk. A power cut may then undo them, but neither harms the file nor
+    // undoes an earlier commit that has waited. Call outside a transaction.
+    void skip_syncs(bool on);
+
     // Turns enforcement of foreign keys on or off. Call outside a transaction.
     void enforce_foreign_keys(bool on);
 
@@ -103,11 +125,13 @@ public:
 private:
     void open(const SqliteUrl& url);
     void check_readable();
+    void send_synchronous(int level);
     void prepare_for_writing();
     void set_write_ahead_log();
     void check_opened(int code) const;
 
-    SqliteTimeouts timeouts_; // must outlive db_, whose callbacks use it
+    std::optional<SimulatedTimeVfs> vfs_; // must outlive db_
+    SqliteTimeouts timeouts_;             // must outlive db_, whose callbacks use it
     UniqueHandle<sqlite3, sqlite3_close_v2> db_;
     const std::string name_;
     const Use use_;
@@ -116,6 +140,7 @@ private:
     std::optional<bool> foreign_keys_;
     int synchronous_ = 0;
     int default_synchronous_ = 0;
+    std::optional<int> level_before_skipping_;
 };
 
 // Custom SQL functions that rowq's SQLite statements use.

@@ -1,5 +1,7 @@
 #include "storage/db/sqlite/writer.hpp"
 
+#include "foundation/platform/threads.hpp"
+
 #include <rowq/error.hpp>
 
 #include <algorithm>
@@ -35,7 +37,7 @@ SqliteWriter::SqliteWriter(std::unique_ptr<SqliteConnection> connection, bool sh
     : connection_(std::move(connection)),
       shared_(shared_with_processes),
       synchronous_(connection_->handle().synchronous()),
-      thread_([this] { loop(); }) {}
+      thread_(platform::start_thread("rowq-sqlite", [this] { loop(); })) {}
 
 SqliteWriter::~SqliteWriter() {
     const std::lock_guard lock(mutex_);
@@ -145,6 +147,7 @@ void SqliteWriter::run_batch(const Batch& batch) {
 void SqliteWriter::run_read(Request& request) {
     connection_->handle().set_limits(request.limits);
     try {
+        connection_->handle().skip_syncs(false); // an on-connect hook may set the level
         request.results = request.work(*connection_);
     } catch (...) {
         request.error = std::current_exception();
@@ -176,6 +179,9 @@ void SqliteWriter::group_commit(Batch& batch, bool may_grow) {
 bool SqliteWriter::begin(Batch& batch, bool may_grow) {
     if (const int level = synchronous_; level != connection_->handle().synchronous())
         connection_->handle().set_synchronous(level);
+    const bool skips_sync = std::ranges::all_of(
+        batch, [](const RequestPtr& request) { return request->limits.may_be_lost; });
+    connection_->handle().skip_syncs(skips_sync);
     const bool foreign_keys = batch.front()->limits.foreign_keys;
     connection_->handle().enforce_foreign_keys(foreign_keys);
     set_waiting_batch(&batch);
@@ -197,7 +203,7 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
             return request->lock_deadline <= now;
         };
         if (!locked) fail_locked(extract_if(batch, expired));
-        if (may_grow) take_more(batch, interactive, foreign_keys);
+        if (may_grow) take_more(batch, interactive, foreign_keys, skips_sync);
         if (locked) break;
     }
     set_waiting_batch(nullptr);
@@ -209,13 +215,14 @@ void SqliteWriter::set_waiting_batch(Batch* batch) {
     waiting_batch_ = batch;
 }
 
-void SqliteWriter::take_more(Batch& batch, bool interactive, bool foreign_keys) {
+void SqliteWriter::take_more(Batch& batch, bool interactive, bool foreign_keys, bool skips_sync) {
     const std::lock_guard lock(mutex_);
     // Stop at a read, which waits for the next batch. Reads are normally queued only for in-memory
     // databases, which no other process can lock.
     while (batch.size() < max_batch && !queue_.empty() && queue_.front()->writes &&
            queue_.front()->interactive == interactive &&
-           queue_.front()->limits.foreign_keys == foreign_keys) {
+           queue_.front()->limits.foreign_keys == foreign_keys &&
+           (!skips_sync || queue_.front()->limits.may_be_lost)) {
         batch.push_back(std::move(queue_.front()));
         queue_.pop_front();
     }

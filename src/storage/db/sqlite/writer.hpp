@@ -121,7 +121,7 @@ private:
     void group_commit(Batch& batch, bool may_grow);
     [[nodiscard]] bool begin(Batch& batch, bool may_grow);
     void set_waiting_batch(Batch* batch);
-    void take_more(Batch& batch, bool interactive, bool foreign_keys);
+    void take_more(Batch& batch, bool interactive, bool foreign_keys, bool skips_sync);
     template <class Requests, class Predicate>
     [[nodiscard]] Batch extract_if(Requests& from, Predicate matches);
     void drop_cancelled(Batch& batch);

@@ -62,6 +62,14 @@ Statement select_due_ids(const TableSql& t) {
     return t.statement(due, {Output::id});
 }
 
+Statement select_next_due_time(const TableSql& t) {
+    const std::string due = t.column(Role::due_at);
+    const Sql is_later = due + " > " + t.time(Role::due_at, Parameter::now);
+    return t.select(
+        {{due, Output::due_at}}, t.name + where({in_subscription(t), is_pending(t), is_later}) +
+                                     " ORDER BY " + due + " LIMIT 1");
+}
+
 Sql select_due_queues(const TableSql& t, const Sql& numbered) {
     const auto& named = t.table.filter_column();
     const Sql queue = named.empty() ? in_subscription(t) : t.queue_name(named) + " = rowq_group";

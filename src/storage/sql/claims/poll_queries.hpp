@@ -16,4 +16,7 @@ namespace rowq::detail::sql {
 // Selects the ids of up to `limit` jobs that a claim would try, without locking them.
 [[nodiscard]] Statement select_due_ids(const TableSql& t);
 
+// Selects the earliest due time after `now` of the subscription's unfinished jobs. Needs a due_at column.
+[[nodiscard]] Statement select_next_due_time(const TableSql& t);
+
 } // namespace rowq::detail::sql

@@ -78,7 +78,9 @@ TEST_P(Startup, a_failed_start_leaves_nothing_running) {
     static_cast<void>(Publisher<std::string>(broker, jobs(), "other").push("x"));
     const auto before = threads();
     ASSERT_TRUE(start_error(broker));
-    EXPECT_TRUE(eventually([&] { return threads() <= before; }));
+    // The push has started services, and their runtime adds its second thread when it first needs it.
+    EXPECT_TRUE(eventually([&] { return threads() <= before + 1; }));
+    EXPECT_EQ(recorder->count(Event::Kind::idle), 0) << "a worker has claimed";
     create_table(database(), "missing");
     add({.id = 100});
     broker.start();

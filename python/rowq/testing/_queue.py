@@ -23,7 +23,7 @@ from ._worker import InlineWorker
 
 
 class TestQueue:
-    """Within `with`, sends the jobs of `app` to a temporary database, where only the test runs them.
+    """Within `with`, sends the jobs of `app` to a temporary database, for the test to run.
 
     - `db`: a server on which to create the database. Default: a SQLite file. `url` is its address.
     - `queues`: those that no task declares, and that are first used after the first `run`.
@@ -139,9 +139,9 @@ class TestQueue:
             if not skip_delays:
                 return
             held_until = self._engine.held_until()
-            if held_until and not _native.sqlite_file(self.url):
+            if held_until and not self.url.startswith("sqlite:"):
                 time.sleep(0.01)  # a server's limits go by its own clock
-            elif ends := [end for end in (held_until, self._engine.end_of_next_delay(began)) if end]:
+            elif ends := [*filter(None, (held_until, self._engine.end_of_next_delay(began)))]:
                 self._jump_to(min(ends))
             else:
                 return

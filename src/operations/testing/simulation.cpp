@@ -154,6 +154,12 @@ void Simulation::throw_busy(std::chrono::milliseconds limit) const {
     for (const auto* broker : running_brokers()) {
         for (const auto& problem : broker->health().problems) problems += "; " + problem;
     }
+    const auto has_open_transaction = [](auto* one) {
+        return one->database()->held_write_lock_within({});
+    };
+    if (std::ranges::any_of(running_brokers(), has_open_transaction))
+        problems +=
+            "; a handler's transaction has SQLite's write lock, which the background services need: let it end, or jump past its timeout in one call";
     throw std::runtime_error(
         fmt::format("the broker is still busy after {} ms{}{}", limit.count(), jobs, problems));
 }

@@ -112,8 +112,10 @@ def test_a_failure_is_recorded_with_its_traceback_and_logged(app, caplog):
     assert len(jobs[0].show().errors) == 2
     [group] = map(json.loads, command("rowq", "--json", "errors").splitlines())
     assert group["summary"].startswith("KeyError")
-    assert sum(bool(record.exc_info) for record in caplog.records) == 4
-    assert {"opened", "failed"} & {record.rowq["event"] for record in caplog.records}
+    # asyncio may log here too, when it collects the tasks of an earlier test.
+    records = [record for record in caplog.records if record.name.startswith("rowq")]
+    assert sum(bool(record.exc_info) for record in records) == 4
+    assert {"opened", "failed"} & {record.rowq["event"] for record in records}
 
 
 @pytest.mark.parametrize("is_async", [False, True])

@@ -305,8 +305,14 @@ TEST_P(CallerTransactions, busy_or_aborted_connection_is_rejected) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(CallerTransactions, never_truncate_a_value_whatever_the_sql_mode) {
-    if (!mysql()) GTEST_SKIP() << "only MySQL and MariaDB have a lenient mode";
+// Only MySQL and MariaDB have a lenient mode.
+using CallerTransactionsOnMysql = CallerTransactions;
+ROWQ_CASES(CallerTransactionsOnMysql, cases_where([](const Case& c) {
+               return (c.server == Server::mysql || c.server == Server::mariadb) &&
+                      c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(CallerTransactionsOnMysql, never_truncate_a_value_whatever_the_sql_mode) {
     session().run("ALTER TABLE jobs MODIFY payload varchar(10)");
     own().run("SET sql_mode = ''");
     expect_refused({std::string(11, 'x')});

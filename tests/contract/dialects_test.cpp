@@ -80,8 +80,10 @@ TEST_P(Dialects, change_every_statement) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Dialects, without_advisory_locks_reject_fifo) {
-    if (advisory()) return;
+using DialectsWithFifo = Dialects;
+ROWQ_CASES(DialectsWithFifo, without_advisory(cases_of(Server::postgres)));
+
+TEST_P(DialectsWithFifo, without_advisory_locks_reject_fifo) {
     auto broker = other();
     broker.subscribe(jobs({.fifo = true}), "q", [](const std::string&) {});
     const auto error = start_error(broker);

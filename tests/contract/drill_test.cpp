@@ -418,8 +418,11 @@ TEST_P(DrillOnServers, a_trigger_rejects_the_ack) {
     expect(1, "settlement_rejected", "legal hold");
 }
 
-TEST_P(DrillOnServers, a_trigger_rejects_the_claim) {
-    if (row_lock()) return; // its claim writes nothing
+// The claim of a row lock writes nothing.
+using DrillOnServersWithLeases = DrillOnServers;
+ROWQ_CASES(DrillOnServersWithLeases, drill_cells({"postgres_lease", "mysql_lease"}));
+
+TEST_P(DrillOnServersWithLeases, a_trigger_rejects_the_claim) {
     raise_on("UPDATE");
     work();
     expect(1, "claim_rejected", "legal hold");
@@ -761,8 +764,10 @@ TEST_P(DrillOnOwnServer, the_database_becomes_read_only) {
     set_read_only("off");
 }
 
-TEST_P(DrillOnOwnServer, commits_wait_for_a_missing_standby) {
-    if (!postgres()) return;
+using DrillOnOwnPostgres = DrillOnOwnServer;
+ROWQ_CASES(DrillOnOwnPostgres, drill_cells({"postgres_lease"}));
+
+TEST_P(DrillOnOwnPostgres, commits_wait_for_a_missing_standby) {
     const auto require_standby = [&](const std::string& name) {
         sql("ALTER SYSTEM SET synchronous_standby_names = '" + name + "'");
         sql("SELECT pg_reload_conf()");
@@ -780,8 +785,10 @@ TEST_P(DrillOnOwnServer, commits_wait_for_a_missing_standby) {
     require_standby("");
 }
 
-TEST_P(Drill, a_suspect_hangs_and_keeps_the_others_waiting) {
-    if (!lease()) return;
+using DrillOfSuspects = Drill;
+ROWQ_CASES(DrillOfSuspects, drill_cells({"postgres_lease", "mysql_lease"}));
+
+TEST_P(DrillOfSuspects, a_suspect_hangs_and_keeps_the_others_waiting) {
     sql("UPDATE jobs SET attempt = 2, locked_until = retry_after");
     work_with([this](const std::string&) { gate.wait(); }).workers(2).max_attempts(3);
     expect_reason(2, "suspect_running");

@@ -201,8 +201,14 @@ TEST_P(Fairness, weights_count_batches) {
     EXPECT_EQ(started(), "aabaab") << recorder->troubles();
 }
 
-TEST_P(Fairness, refuses_a_key_that_sorts_by_position) {
-    if (!mysql()) GTEST_SKIP() << "only MySQL and MariaDB compare such keys as text";
+// Only MySQL and MariaDB compare such keys as text.
+using FairOnMysql = Fairness;
+ROWQ_CASES(FairOnMysql, cases_where([](const Case& c) {
+               return (c.server == Server::mysql || c.server == Server::mariadb) &&
+                      c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(FairOnMysql, refuses_a_key_that_sorts_by_position) {
     session().run("ALTER TABLE jobs MODIFY account enum('b', 'a')");
     Broker broker = this->broker();
     record(broker, tenants()).fair();

@@ -165,9 +165,14 @@ TEST_P(KeyShareLocks, delay_no_action_that_keeps_the_row) {
     EXPECT_EQ(admin.cancel(1), CancelResult::cancelled);
 }
 
+// The claim of a row lock changes no column.
+using KeyShareLocksAndWritingClaims = KeyShareLocks;
+ROWQ_CASES(KeyShareLocksAndWritingClaims, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::row_lock;
+           }));
+
 // An update of a column in a unique key needs the strongest lock, so the claim must not wait for it.
-TEST_P(KeyShareLocks, make_claims_that_change_a_key_skip_the_row) {
-    if (row_lock()) GTEST_SKIP() << "the claim changes no column";
+TEST_P(KeyShareLocksAndWritingClaims, make_claims_that_change_a_key_skip_the_row) {
     session().run("ALTER TABLE jobs ADD UNIQUE (account, attempt)");
     insert_range(session(), 1, 2);
     const auto holder = hold(log_row(1));

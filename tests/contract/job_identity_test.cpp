@@ -60,8 +60,12 @@ TEST_P(SharedIds, are_refused_at_startup) {
     EXPECT_EQ(refusal(), "");
 }
 
-TEST_P(SharedIds, may_differ_only_in_case) {
-    if (!sqlite()) return;
+using SharedIdsOnSqlite = SharedIds;
+ROWQ_CASES(SharedIdsOnSqlite, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(SharedIdsOnSqlite, may_differ_only_in_case) {
     create("");
     session().run(
         "ALTER TABLE jobs DROP id; ALTER TABLE jobs ADD id text NOT NULL DEFAULT '' COLLATE NOCASE;"

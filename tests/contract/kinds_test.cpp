@@ -111,8 +111,10 @@ TEST_P(JobKinds, that_are_unknown_are_not_locked_by_the_claims_that_pass_them) {
     old_worker.stop();
 }
 
-TEST_P(JobKinds, that_are_unknown_keep_their_place_in_order) {
-    if (advisory()) return; // it has no FIFO groups
+using JobKindsInOrder = JobKinds;
+ROWQ_CASES(JobKindsInOrder, without_advisory(cross_section()));
+
+TEST_P(JobKindsInOrder, that_are_unknown_keep_their_place_in_order) {
     for (const auto order : {Ordering::queue_relaxed, Ordering::queue}) {
         push("old", "a"), push("new", "b"), push("old", "c");
         std::string seen;

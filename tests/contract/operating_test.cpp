@@ -488,8 +488,13 @@ TEST_P(Cancelling, a_request_uses_the_description_of_its_jobs_queue) {
     expect_cancelled(1, 0);
 }
 
-TEST_P(Cancelling, a_worker_of_another_queue_does_not_overlook_a_claim) {
-    if (row_lock()) GTEST_SKIP() << "the other worker uses row locks too";
+// The other worker uses row locks, so the holder must use another strategy.
+using CancellingBesideRowLocks = Cancelling;
+ROWQ_CASES(CancellingBesideRowLocks, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::row_lock;
+           }));
+
+TEST_P(CancellingBesideRowLocks, a_worker_of_another_queue_does_not_overlook_a_claim) {
     add({.id = 1});
     Claiming holder(database(), mortal_jobs());
     const auto held = holder.next();
@@ -501,9 +506,15 @@ TEST_P(Cancelling, a_worker_of_another_queue_does_not_overlook_a_claim) {
     EXPECT_EQ(count(), 1);
 }
 
+// In these cells, the row does not show the claim.
+using CancellingHiddenClaims = Cancelling;
+ROWQ_CASES(CancellingHiddenClaims, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::advisory ||
+                      (c.strategy == ClaimStrategy::row_lock && c.server == Server::sqlite);
+           }));
+
 // So it looks to an action that read the time just before the job became due.
-TEST_P(Cancelling, a_claimed_job_that_looks_delayed_is_not_changed) {
-    if (lease() || (row_lock() && !sqlite())) GTEST_SKIP() << "the row shows the claim";
+TEST_P(CancellingHiddenClaims, a_claimed_job_that_looks_delayed_is_not_changed) {
     add({.id = 1, .account = "ada"});
     add({.id = 2, .due = far_future, .account = "ada"});
     Claiming holder(database(), mortal_jobs());
@@ -555,8 +566,13 @@ TEST_P(OperatingServices, settling_does_not_wait_for_the_database_unless_asked_t
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(OperatingServices, looking_for_requests_costs_a_first_attempt_no_round_trip) {
-    if (!postgres() || !row_lock()) GTEST_SKIP() << "has exactly one round trip per job";
+// This cell has exactly one round trip per job.
+using OperatingRoundTrips = OperatingServices;
+ROWQ_CASES(OperatingRoundTrips, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
+           }));
+
+TEST_P(OperatingRoundTrips, looking_for_requests_costs_a_first_attempt_no_round_trip) {
     insert_range(session(), 1, 200);
     RelayTo relay(database());
     Broker worker(relay.url(), options());
@@ -573,8 +589,10 @@ TEST_P(OperatingServices, looking_for_requests_costs_a_first_attempt_no_round_tr
     EXPECT_LE(trips, 100 + 40 + 10 * std::chrono::floor<std::chrono::seconds>(time).count());
 }
 
-TEST_P(OperatingServices, a_blocked_heartbeat_delays_no_pause) {
-    if (!postgres()) GTEST_SKIP() << "needs pg_sleep()";
+using OperatingServicesOnPostgres = OperatingServices;
+ROWQ_CASES(OperatingServicesOnPostgres, cases_of(Server::postgres));
+
+TEST_P(OperatingServicesOnPostgres, a_blocked_heartbeat_delays_no_pause) {
     session().run("CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS"
                   " 'BEGIN PERFORM pg_sleep(60); RETURN NEW; END';"
                   "CREATE TRIGGER stall BEFORE INSERT ON rowq_workers FOR EACH ROW"
@@ -695,8 +713,13 @@ TEST_P(SettlementEffects, fail_only_their_own_settlement_and_roll_it_back) {
     }
 }
 
-TEST_P(SettlementEffects, do_not_run_if_the_job_is_no_longer_there) {
-    if (row_lock() && !sqlite()) GTEST_SKIP() << "the lock keeps the row";
+// A server's row lock keeps the row from being deleted.
+using SettlementEffectsOfUnlockedRows = SettlementEffects;
+ROWQ_CASES(SettlementEffectsOfUnlockedRows, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::row_lock || c.server == Server::sqlite;
+           }));
+
+TEST_P(SettlementEffectsOfUnlockedRows, do_not_run_if_the_job_is_no_longer_there) {
     for (const std::size_t batch : {1U, 3U}) {
         session().run("DELETE FROM ended");
         insert_range(session(), 1, 3);

@@ -196,10 +196,15 @@ TEST_P(OrderedBatches, end_before_a_dead_job) {
     EXPECT_EQ(seen(), "[1 2]");
 }
 
-TEST_P(OrderedBatches, end_before_a_locked_job) {
+// SQLite has neither locked rows nor round trips.
+using OrderedBatchesOnServers = OrderedBatches;
+ROWQ_CASES(OrderedBatchesOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy != ClaimStrategy::advisory;
+           }));
+
+TEST_P(OrderedBatchesOnServers, end_before_a_locked_job) {
     add_keys("aaaa");
     const auto other = database().connect();
-    if (sqlite()) GTEST_SKIP() << "SQLite has no row locks";
     other->run("BEGIN");
     other->run("SELECT id FROM jobs WHERE id = 3 FOR UPDATE");
     auto worker = broker();
@@ -330,8 +335,7 @@ TEST_P(OrderedBatches, keep_the_order_across_brokers_and_failures) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(OrderedBatches, take_five_round_trips_at_most) {
-    if (sqlite()) GTEST_SKIP() << "SQLite has no round trips";
+TEST_P(OrderedBatchesOnServers, take_five_round_trips_at_most) {
     insert_range(session(), 1, 3'000);
     session().run("UPDATE jobs SET account = 'a'");
     session().run("CREATE INDEX jobs_strict ON jobs(queue, account, id)");
@@ -372,8 +376,12 @@ TEST_P(LeasedOrderedBatches, ack_nothing_behind_a_lost_lease) {
     EXPECT_EQ(drain(handler(decide)), "[1 2 3 4][2'][3 4]");
 }
 
-TEST_P(LeasedOrderedBatches, ack_nothing_behind_a_blocked_ack) {
-    if (sqlite()) GTEST_SKIP() << "SQLite has no row locks";
+using LeasedOrderedBatchesOnServers = LeasedOrderedBatches;
+ROWQ_CASES(LeasedOrderedBatchesOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(LeasedOrderedBatchesOnServers, ack_nothing_behind_a_blocked_ack) {
     add_keys("aaaab");
     const auto other = database().connect();
     auto worker = broker();

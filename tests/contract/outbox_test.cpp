@@ -112,8 +112,10 @@ TEST_P(Outbox, header_columns_are_written_and_merged) {
                   R"({"topic":"q","entity":"e","tenant":7})", R"({"topic":"q","kind":"tx"})"}));
 }
 
-TEST_P(Outbox, binary_ids_work_in_fifo_groups_named_by_uuids) {
-    if (advisory()) return; // has no FIFO groups
+using OutboxInOrder = Outbox;
+ROWQ_CASES(OutboxInOrder, without_advisory(each_dialect_and_strategy()));
+
+TEST_P(OutboxInOrder, binary_ids_work_in_fifo_groups_named_by_uuids) {
     create(binary_uuid);
     const auto events = outbox().queue("entity").order(Ordering::queue_relaxed);
     Broker broker = this->broker();

@@ -110,8 +110,12 @@ TEST_P(PrivilegesOnPostgres, missing_schema_usage_is_reported) {
         << error->what();
 }
 
-TEST_P(PrivilegesOnPostgres, default_lock_key_needs_the_registration) {
-    if (!advisory()) return;
+using PrivilegesForAdvisoryLocks = PrivilegesOnPostgres;
+ROWQ_CASES(PrivilegesForAdvisoryLocks, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
+           }));
+
+TEST_P(PrivilegesForAdvisoryLocks, default_lock_key_needs_the_registration) {
     session().run("GRANT ALL ON jobs TO " + role_);
     EXPECT_EQ(error_with_default_key(url_), "");
     Broker owner = broker();
@@ -178,10 +182,15 @@ TEST_P(PrivilegesOnSqlite, read_only_url_is_rejected) {
     EXPECT_NE(error.find("mode=ro"), std::string::npos) << error;
 }
 
+// Leases need no lock file.
+using PrivilegesForLockFiles = PrivilegesOnSqlite;
+ROWQ_CASES(PrivilegesForLockFiles, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy != ClaimStrategy::lease;
+           }));
+
 // Root bypasses file permissions, so the broker starts as the user `nobody`. SQLite's own files
 // already exist, so only creating the lock file fails.
-TEST_P(PrivilegesOnSqlite, read_only_directory_is_rejected) {
-    if (lease()) return; // the lease strategy needs no lock file
+TEST_P(PrivilegesForLockFiles, read_only_directory_is_rejected) {
     add({.id = 1});
     namespace fs = std::filesystem;
     const fs::path file = database().url().substr(std::string("sqlite:").size());

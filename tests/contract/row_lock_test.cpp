@@ -112,8 +112,9 @@ TEST_P(RowLockOnServers, lost_lock_stops_the_handler_and_redelivers_the_job) {
     EXPECT_EQ(recorded.error->code(), ErrorCode::lock_lost);
     EXPECT_EQ(recorded.row, "1");
     EXPECT_TRUE(lost);
-    EXPECT_EQ(recorder->count(Event::Kind::lost), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost));
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Kind::lost), 1U);
     EXPECT_EQ(recorder->count(Event::Kind::settled), 1U);
     EXPECT_EQ(count(), 0);
     const auto started = recorder->all(Event::Kind::started);

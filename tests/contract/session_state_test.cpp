@@ -212,9 +212,13 @@ TEST_P(SessionStateOnPostgres, deferred_triggers_see_the_settings_of_the_handler
     EXPECT_EQ(session().column("SELECT who FROM tenant.log"), Statements(3, "ada"));
 }
 
+using SessionStateOfRowLocks = SessionStateOnPostgres;
+ROWQ_CASES(SessionStateOfRowLocks, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
+           }));
+
 // Above READ COMMITTED, the row lock strategy keeps the row's location in a custom setting.
-TEST_P(SessionStateOnPostgres, reset_all_does_not_break_a_serializable_ack) {
-    if (!row_lock()) return;
+TEST_P(SessionStateOfRowLocks, reset_all_does_not_break_a_serializable_ack) {
     add({.id = 1});
     auto worker = broker();
     worker.subscribe(

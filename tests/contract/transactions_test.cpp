@@ -244,9 +244,14 @@ TEST_P(Transactions, a_transaction_kept_past_its_handler_takes_no_effect) {
     EXPECT_EQ(count(), 1);
 }
 
+// SQLite runs one write transaction at a time.
+using DeadlockedTransactions = Transactions;
+ROWQ_CASES(DeadlockedTransactions, cases_where([](const Case& c) {
+               return c.server != Server::sqlite;
+           }));
+
 // Two handlers deadlock. The server aborts one, which reruns without spending an attempt.
-TEST_P(Transactions, a_deadlock_costs_no_attempt) {
-    if (sqlite()) return; // SQLite runs one write transaction at a time
+TEST_P(DeadlockedTransactions, a_deadlock_costs_no_attempt) {
     add({.id = 1});
     add({.id = 2});
     session().run("INSERT INTO ledger VALUES (1, ''), (2, '')");
@@ -330,8 +335,12 @@ TEST_P(TransactionsOfLeases, lost_lease_rolls_back) {
     EXPECT_EQ(count("locked_until > '2099-01-01 00:00:00.000000'"), 1);
 }
 
-TEST_P(TransactionsOfLeases, require_read_committed_on_postgres) {
-    if (!postgres()) return;
+using TransactionsOfLeasesOnPostgres = TransactionsOfLeases;
+ROWQ_CASES(TransactionsOfLeasesOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(TransactionsOfLeasesOnPostgres, require_read_committed_on_postgres) {
     const auto table = jobs().isolation(Isolation::repeatable_read);
     auto reads = broker();
     reads.subscribe(table, "q", [](const std::string&) {});

@@ -472,8 +472,13 @@ TEST_P(UniqueKeys, sixty_four_transactions_leave_one_job_at_every_isolation_leve
     race_in_transactions(64);
 }
 
-TEST_P(UniqueKeys, an_old_snapshot_does_not_mistake_a_finished_job) {
-    if (sqlite()) GTEST_SKIP() << "a writer has no old snapshot";
+// SQLite's writers have no old snapshot, and do not use the pool.
+using UniqueKeysOnServers = UniqueKeys;
+ROWQ_CASES(UniqueKeysOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(UniqueKeysOnServers, an_old_snapshot_does_not_mistake_a_finished_job) {
     const auto own = database().connect();
     push("a");
     begin(*own, "REPEATABLE READ");
@@ -634,8 +639,7 @@ TEST_P(UniqueKeys, a_description_that_hides_a_state_is_refused) {
     EXPECT_NE(refusal(unleased).find("registered"), std::string::npos);
 }
 
-TEST_P(UniqueKeys, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
-    if (sqlite()) GTEST_SKIP() << "writers do not use the pool";
+TEST_P(UniqueKeysOnServers, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
     publisher.reset();
     pushing.emplace(database().url(), options().pool_size(2));
     publisher.emplace(*pushing, jobs(), "q");

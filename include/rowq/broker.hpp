@@ -296,6 +296,8 @@ public:
 
     /// Validates every subscription (see docs/reference/errors.md) and starts the workers in the
     /// background.
+    /// If the program receives signals with sigwait() or signalfd(), block them before this call. A
+    /// worker has the caller's signal mask while it runs handlers.
     /// @throws Error listing the failed checks. Nothing runs then, and start() may be retried.
     void start();
 
